@@ -24,7 +24,11 @@ const mostLinks = 5
 // checkLinks reports the symbolic links that point outside the backed-up folders. tar saves only the link, not its
 // target.
 func (r *run) checkLinks() {
-	data, system, dangling := map[string]string{}, map[string]string{}, map[string]string{} // a link for each target
+	// Each map leads from a target to one of the links that point to it.
+	data := map[string]string{}
+	system := map[string]string{}
+	dangling := map[string]string{}
+
 	for _, link := range r.found.Links() {
 		target, err := filepath.EvalSymlinks(link)
 		if err != nil {

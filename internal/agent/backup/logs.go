@@ -18,13 +18,15 @@ import (
 )
 
 func (s *Site) newShipper() *binlog.Shipper {
-	return &binlog.Shipper{Memory: filepath.Join(s.state, "server.json"), Backups: func(ctx context.Context) ([]binlog.Position, error) {
+	positions := func(ctx context.Context) ([]binlog.Position, error) {
 		c, err := s.Catalog(ctx)
 		if err != nil {
 			return nil, err
 		}
 		return catalog.Positions(c.Backups), nil
-	}}
+	}
+
+	return &binlog.Shipper{Memory: filepath.Join(s.state, "server.json"), Backups: positions}
 }
 
 // ship copies the new part of this machine's binary logs to the repository.
@@ -68,19 +70,7 @@ func (r *restore) fetchLogs(ctx context.Context) (replay binlog.Replay, err erro
 			r.result.Notes.Add("using the replica's binary logs, because %v", err)
 		}
 
-		fetch := func() {
-			replay, err = p.Fetch(ctx, r.repo, r.work, r.Database, r.To, r.step("fetching binary logs", progress.Bytes)(p.Size()))
-		}
-		fetch()
-
-		if damage, is := errors.AsType[*archive.DamageError](err); is {
-			_ = r.mend(ctx, binlog.KeyOf(damage.Name)) // the second try shows whether it worked
-			fetch()
-			if err == nil {
-				r.result.Notes.Add("%v; it was copied again from this machine", damage)
-			}
-		}
-
+		replay, err = r.fetchPath(ctx, p)
 		if err == nil {
 			break
 		}
@@ -89,18 +79,47 @@ func (r *restore) fetchLogs(ctx context.Context) (replay binlog.Replay, err erro
 	return replay, err
 }
 
+// fetchPath downloads one sequence of binary logs. If a stored log is damaged, fetchPath copies the log again from this
+// machine, and tries once more.
+func (r *restore) fetchPath(ctx context.Context, p binlog.Path) (binlog.Replay, error) {
+	fetch := func() (binlog.Replay, error) {
+		count := r.step("fetching binary logs", progress.Bytes)(p.Size())
+		return p.Fetch(ctx, r.repo, r.work, r.Database, r.To, count)
+	}
+
+	replay, err := fetch()
+	damage, damaged := errors.AsType[*archive.DamageError](err)
+	if !damaged {
+		return replay, err
+	}
+
+	// The second download shows whether the repair has worked.
+	_ = r.mend(ctx, binlog.KeyOf(damage.Name))
+
+	replay, err = fetch()
+	if err != nil {
+		return replay, err
+	}
+
+	r.result.Notes.Add("%v; it was copied again from this machine", damage)
+	return replay, nil
+}
+
 // findLogs finds the binary logs from the backup to the requested time. It first copies this machine's logs to the
 // repository, and waits if another server is about to copy the missing logs.
 func (r *restore) findLogs(ctx context.Context) error {
-	db := r.chain.last().Database
-	need := r.To.Add(time.Second)
-	if err := sleep.For(ctx, min(time.Until(need), time.Second)); err != nil { // until the wanted second is over
+	b := r.chain.last()
+	from := b.Database.Position
+
+	// The restore includes all of the second r.To, so that second must be over before the logs are copied.
+	needed := r.To.Add(time.Second)
+	if err := sleep.For(ctx, min(time.Until(needed), time.Second)); err != nil {
 		return err
 	}
 
-	shipped := r.shipOwn(ctx, db)
-	if shipped != nil {
-		r.result.Notes.Add("this machine's newest binary logs were not copied: %v", shipped)
+	shipErr := r.shipOwn(ctx, b.Database)
+	if shipErr != nil {
+		r.result.Notes.Add("this machine's newest binary logs were not copied: %v", shipErr)
 	}
 
 	for {
@@ -109,33 +128,38 @@ func (r *restore) findLogs(ctx context.Context) error {
 			return err
 		}
 
-		paths := index.Paths(db.Position)
+		paths := index.Paths(from)
 		if len(paths) == 0 {
-			return errors.Join(append(damaged, shipped, fmt.Errorf("no binary logs follow %s: give its ID, without --to, to restore it as it is", r.chain.last().ID))...)
+			noLogs := fmt.Errorf("no binary logs follow %s: give its ID, without --to, to restore it as it is", b.ID)
+			return errors.Join(append(damaged, shipErr, noLogs)...)
 		}
 
-		until := paths[0].Until()
-		if r.End && !paths[0].Broken() && !index.Beyond(db.Position, until) && r.nearEnd(until, index.Furthest()) {
+		longest := paths[0]
+		until := longest.Until()
+		resumesAfterGap := index.Beyond(from, until)
+		gapless := !longest.Broken() && !resumesAfterGap
+
+		if r.End && gapless && r.nearEnd(until, index.Furthest()) {
 			r.logs = paths[:1]
 			r.asOf = until
 			return nil
 		}
 
-		if !r.End && !until.Before(need) {
-			r.logs = slices.DeleteFunc(paths, func(p binlog.Path) bool { return p.Until().Before(need) })
+		if !r.End && !until.Before(needed) {
+			r.logs = slices.DeleteFunc(paths, func(p binlog.Path) bool { return p.Until().Before(needed) })
 			if r.logs[0].Own() {
-				slices.Reverse(r.logs) // the primary knows best what it has committed
+				// Prefer the primary's logs, because the primary knows best what it has committed.
+				slices.Reverse(r.logs)
 			}
 			return nil
 		}
 
-		if r.End ||
-			r.MariaDB == nil ||
-			time.Since(until).Abs() > 3*r.MariaDB.LogsEvery ||
-			index.Beyond(db.Position, until) {
+		// Waiting helps only while a server is still adding to these logs.
+		stillGrowing := r.MariaDB != nil && time.Since(until).Abs() <= 3*r.MariaDB.LogsEvery
+		if r.End || !stillGrowing || resumesAfterGap {
 			gap := fmt.Errorf("the binary logs after %s end or have a gap: the latest time for --to is %q",
-				r.chain.last().ID, clock(lastSecond(paths[0])))
-			return errors.Join(slices.Concat([]error{gap, shipped}, damaged)...)
+				b.ID, clock(lastSecond(longest)))
+			return errors.Join(slices.Concat([]error{gap, shipErr}, damaged)...)
 		}
 
 		r.Meter.Begin("waiting for the newest binary logs", 0, "")
@@ -148,7 +172,7 @@ func (r *restore) findLogs(ctx context.Context) error {
 // nearEnd reports whether the binary logs to replay end close enough to the newest stored log to
 // count as complete. until is when they end, and furthest is the latest time that any server's logs
 // reach. A large difference means lost changes: after a failover, the new primary's logs may not
-// connect to the backup. A small one at most adds a note for the user, because servers copy their
+// connect to the backup. A small difference at most adds a note for the user, because servers copy their
 // logs at different moments, and a replica takes up to a minute to notice a dead primary.
 func (r *restore) nearEnd(until, furthest time.Time) bool {
 	every := 10 * time.Second
@@ -178,13 +202,16 @@ func (r *restore) shipOwn(ctx context.Context, db *catalog.Database) error {
 	}
 
 	info, err := r.serverInfo(ctx)
-	if err == nil && info.Timeline != db.Timeline && info.ServerID != db.Position.Primary {
+	unrelated := err == nil && info.Timeline != db.Timeline && info.ServerID != db.Position.Primary
+	if unrelated {
 		return nil
 	}
 
-	if err := r.ship(ctx, r.newShipper()); !errors.Is(err, mariadb.ErrDown) {
-		return err
+	err = r.ship(ctx, r.newShipper())
+	if errors.Is(err, mariadb.ErrDown) {
+		// ship has read the stopped server's files instead.
+		return nil
 	}
 
-	return nil
+	return err
 }

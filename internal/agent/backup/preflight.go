@@ -14,21 +14,22 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 )
 
-// A Preflight is the result of the checks before a restore: which backup it would use, what that lacks, and the space
-// needed.
+// A Preflight is the result of the checks before a restore: which backup the restore would use, what the backup lacks,
+// and the space needed.
 type Preflight = wire.RestorePreflight
 
 // Preflight checks a restore of either a folder or a database. Unlike a dry run, it does not wait for a running backup.
 func (s *Site) Preflight(ctx context.Context, q Request) (*Preflight, error) {
 	if now := s.Now(); q.To.After(now) {
-		return nil, fmt.Errorf("that time is %v in the future, by this server's clock",
-			q.To.Sub(now).Truncate(time.Second)+time.Second)
+		ahead := q.To.Sub(now).Truncate(time.Second) + time.Second
+		return nil, fmt.Errorf("that time is %v in the future, by this server's clock", ahead)
 	}
 
 	q.DryRun = true
 	r := &restore{Site: s, Request: q}
-	err := r.plan(ctx)
 
+	// plan may leave a connection open even if it fails.
+	err := r.plan(ctx)
 	if r.tables.Live != nil {
 		defer r.tables.Live.Close()
 	}
@@ -37,7 +38,13 @@ func (s *Site) Preflight(ctx context.Context, q Request) (*Preflight, error) {
 	}
 
 	b := r.chain.last()
-	p := &Preflight{Backup: b.ID, Time: r.asOf, Proven: b.Valid() && !b.Check.Proven.IsZero(), Lacks: r.result.Lacks}
+	p := &Preflight{
+		Backup: b.ID,
+		Time:   r.asOf,
+		Proven: b.Valid() && !b.Check.Proven.IsZero(),
+		Lacks:  r.result.Lacks,
+	}
+
 	if q.Folder != "" {
 		return p, r.checkFolder(ctx, p)
 	}
@@ -45,6 +52,7 @@ func (s *Site) Preflight(ctx context.Context, q Request) (*Preflight, error) {
 	return p, r.checkTables(ctx, p)
 }
 
+// checkFolder checks that the requested folder can be restored, and completes p.
 func (r *restore) checkFolder(ctx context.Context, p *Preflight) error {
 	m, err := r.manifest(ctx, r.chain)
 	if err != nil {
@@ -60,20 +68,26 @@ func (r *restore) checkFolder(ctx context.Context, p *Preflight) error {
 		return err
 	}
 
+	// noteLinks may add to the result's Lacks.
 	r.noteLinks(m, folder)
-	p.Time, p.Lacks, p.Nested = r.chain.last().Started, r.result.Lacks, r.nested(folder)
+	p.Lacks = r.result.Lacks
+
+	p.Time = r.chain.last().Started
+	p.Nested = r.nested(folder)
+
 	_, p.Needed = m.Total(folder)
 	p.Free, err = freeBytes(cmp.Or(r.Into, folder))
-
 	return err
 }
 
+// checkTables checks that the requested database or table can be restored, and completes p.
 func (r *restore) checkTables(ctx context.Context, p *Preflight) error {
 	tables, err := r.notedTables(ctx, r.chain.last().Database.Notes)
 	if err != nil {
 		return err
 	}
 
+	// The binary logs may create a table that the backup does not have.
 	p.Missing = !slices.ContainsFunc(tables, r.wanted)
 	if p.Missing && !r.replays() {
 		item := r.databaseItem(r.Database)

@@ -9,13 +9,13 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/tree"
 )
 
-// A Request says what to restore. Without Folder, Databases and Database, that is everything.
+// A Request says what to restore. Without Folder, Databases and Database, it restores everything.
 type Request struct {
 	ID        string    // "": the newest backup that fits
 	To        time.Time // the last second to include; zero: the backup as it is
 	End       bool      // replay all binary logs
 	Folder    string    // a folder or a file
-	Databases bool      // all of them
+	Databases bool      // all databases
 	Database  string
 	Table     string // in Database
 	Into      string // leave the result in this empty folder, and replace nothing
@@ -25,7 +25,13 @@ type Request struct {
 
 func (q Request) everything() bool { return q.Folder == "" && !q.tablesToo() }
 func (q Request) tablesToo() bool  { return q.Databases || q.Database != "" }
+func (q Request) onlyTables() bool { return q.Folder == "" && q.tablesToo() }
 func (q Request) replays() bool    { return q.End || !q.To.IsZero() }
+
+// predates reports whether the request is for a second before backup b was taken.
+func (q Request) predates(b *catalog.Backup) bool {
+	return !q.To.IsZero() && b.Time.Unix() > q.To.Unix()
+}
 
 // resolve follows the symbolic links in the part of a path that exists.
 func resolve(path string) string {
@@ -37,11 +43,13 @@ func resolve(path string) string {
 
 // rootOf returns the backed-up folder of b that contains path, or "".
 func rootOf(b *catalog.Backup, path string) string {
-	if b.Files != nil {
-		for _, folder := range b.Files.Folders {
-			if tree.Within(path, string(folder)) {
-				return string(folder)
-			}
+	if b.Files == nil {
+		return ""
+	}
+
+	for _, folder := range b.Files.Folders {
+		if tree.Within(path, string(folder)) {
+			return string(folder)
 		}
 	}
 
@@ -60,7 +68,7 @@ func (q Request) lacks(b *catalog.Backup) error {
 	case q.everything() && q.ID == "" && q.spoiled(b):
 		return fmt.Errorf("%s lacks a part of the site (%s): give its ID to restore the rest",
 			b.ID, b.Missing()[0].Reason)
-	case !q.To.IsZero() && b.Time.Unix() > q.To.Unix():
+	case q.predates(b):
 		return fmt.Errorf("%s is before backup %s, taken at %s", clock(q.To), b.ID, clock(b.Time))
 	}
 
@@ -84,23 +92,31 @@ func (r *restore) choose() (*catalog.Backup, error) {
 	}
 
 	fits := func(b *catalog.Backup) bool { return r.lacks(b) == nil && !r.spoiled(b) }
-	if c.Newest(func(b *catalog.Backup) bool { return fits(b) && b.Valid() }) == nil { // an incomplete one is better than none
+	good := c.Newest(func(b *catalog.Backup) bool { return fits(b) && b.Valid() })
+	if good == nil {
+		// An incomplete backup is better than none.
 		fits = func(b *catalog.Backup) bool { return r.lacks(b) == nil }
+		good = c.Newest(func(b *catalog.Backup) bool { return fits(b) && b.Valid() })
 	}
 
-	b := c.Newest(func(b *catalog.Backup) bool { return fits(b) || b.Unreadable != nil && r.To.IsZero() })
-	good := c.Newest(func(b *catalog.Backup) bool { return fits(b) && b.Valid() })
+	newest := c.Newest(func(b *catalog.Backup) bool {
+		// A backup whose record can't be read must not be passed over in silence.
+		mightFit := b.Unreadable != nil && r.To.IsZero()
+		return fits(b) || mightFit
+	})
+
 	switch {
-	case b == nil && r.everything() && r.To.IsZero():
+	case newest == nil && r.everything() && r.To.IsZero():
 		return nil, r.lacks(c.Backups[len(c.Backups)-1])
-	case b == nil:
+	case newest == nil:
+		// If the requested time is too early, the oldest backup's error shows how far back the backups reach.
 		return nil, r.lacks(c.Backups[0])
-	case b == good || good == nil:
-		return b, r.lacks(b)
-	case r.replays() && r.tablesToo() && r.Folder == "":
-		r.result.Notes.Add("starting from an older backup, because %s", b.Problem)
+	case newest == good || good == nil:
+		return newest, r.lacks(newest)
+	case r.replays() && r.onlyTables():
+		r.result.Notes.Add("starting from an older backup, because %s", newest.Problem)
 		return good, nil
 	}
 
-	return nil, fmt.Errorf("%s; to restore the newest good backup, give its ID: %s", b.Problem, good.ID)
+	return nil, fmt.Errorf("%s; to restore the newest good backup, give its ID: %s", newest.Problem, good.ID)
 }

@@ -31,17 +31,19 @@ type Item = wire.RestoredItem
 type restore struct {
 	*Site
 	Request
-	result  Restored
-	work    string
+	result Restored
+	work   string // a folder for temporary files
+
+	// plan sets these fields.
 	catalog *catalog.Catalog
-	chain   chain
-	logs    []binlog.Path
+	chain   chain         // ends with the backup to restore
+	logs    []binlog.Path // alternative sequences of binary logs to replay, the preferred sequence first
+	datadir string        // the data directory to replace, if the server is stopped
+	asOf    time.Time     // the time to which the database returns
 
 	folders swap.Journal
-	staged  []Item // one for each of folders.Stages; with Into, all
+	staged  []Item // an item for each of folders.Stages; with Into or DryRun, every item
 	tables  mariadb.Transfer
-	datadir string    // to replace, if the server is stopped
-	asOf    time.Time // of the database
 }
 
 func (s *Site) folderJournal() string { return filepath.Join(s.state, "restore-folders.json") }
@@ -53,7 +55,9 @@ func (s *Site) recover(ctx context.Context) error {
 	if err == nil && s.MariaDB != nil {
 		err = mariadb.Recover(ctx, s.MariaDB.Account, s.tableJournal())
 	}
-	if err != nil && !errors.Is(err, mariadb.ErrDown) { // the table journal stays until MariaDB runs again
+
+	// A stopped server is no error. The table journal stays until the server runs again.
+	if err != nil && !errors.Is(err, mariadb.ErrDown) {
 		return fmt.Errorf("clean up after the last restore: %w", err)
 	}
 
@@ -68,6 +72,7 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 	}
 	defer end()
 
+	// This restore will overwrite the journals, so an interrupted restore must be cleaned up first.
 	if err := s.recover(ctx); err != nil {
 		return result, err
 	}
@@ -88,10 +93,13 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 	if sqlconn.IsLost(err) {
 		err = fmt.Errorf("%w: %s has closed the connection; check that it runs, and restore again", err, r.flavor())
 	}
+
+	// The session holds the server's restore lock, which the clean-up needs.
 	if r.tables.Live != nil {
 		r.tables.Live.Close()
 	}
 
+	// Success, failure and cancellation all end with the same clean-up as a crash.
 	if err := s.recover(context.WithoutCancel(ctx)); err != nil {
 		r.result.Problems.Add("%v", err)
 	}
@@ -100,6 +108,7 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 	return r.result, err
 }
 
+// wantsDatabase reports whether the request includes a database, and the chosen backup has one.
 func (r *restore) wantsDatabase() bool {
 	return r.chain.last().Database != nil && (r.everything() || r.tablesToo())
 }
@@ -112,16 +121,20 @@ func (r *restore) plan(ctx context.Context) (err error) {
 
 	if r.Into != "" {
 		entries, err := os.ReadDir(r.Into)
-		if len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		unreadable := err != nil && !errors.Is(err, fs.ErrNotExist)
+		if len(entries) > 0 || unreadable {
 			return fmt.Errorf("--into %q: expected an empty or new folder", r.Into)
 		}
 	}
 
-	if r.catalog, err = r.Catalog(ctx); err != nil {
+	r.catalog, err = r.Catalog(ctx)
+	if err != nil {
 		return err
 	}
 
-	if r.Folder != "" && r.catalog.Newest(func(b *catalog.Backup) bool { return rootOf(b, r.Folder) != "" }) == nil {
+	// Backups name their folders without symbolic links, but the user's path may lead through a link.
+	hasFolder := func(b *catalog.Backup) bool { return rootOf(b, r.Folder) != "" }
+	if r.Folder != "" && r.catalog.Newest(hasFolder) == nil {
 		r.Folder = resolve(r.Folder)
 	}
 
@@ -129,16 +142,23 @@ func (r *restore) plan(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
+	// The call is deferred because avoidDamage may still replace b with an older backup.
 	defer func() { r.noteLacks(b) }()
 
 	r.result.ID = b.ID
 	r.asOf = cmp.Or(r.To, b.Time)
 
 	r.chain, err = r.catalog.Chain(b)
-	if err != nil || !r.wantsDatabase() {
+	if err != nil {
 		return err
 	}
 
+	if !r.wantsDatabase() {
+		return nil
+	}
+
+	// A server with lower_case_table_names=1 has stored all names in lower case.
 	if r.chain.last().Database.Layout.LowerCase == 1 {
 		r.Database = strings.ToLower(r.Database)
 		r.Table = strings.ToLower(r.Table)
@@ -147,79 +167,121 @@ func (r *restore) plan(ctx context.Context) (err error) {
 	if err := r.avoidDamage(ctx); err != nil {
 		return err
 	}
-
 	b = r.chain.last()
+
+	return r.planDatabase(ctx)
+}
+
+// planDatabase finds the server and the binary logs for the chosen backup.
+func (r *restore) planDatabase(ctx context.Context) error {
 	if err := r.findServer(ctx); err != nil {
 		return err
 	}
 
-	if !r.replays() {
-		if r.datadir != "" && !r.DryRun {
-			_ = r.shipOwn(ctx, b.Database) // a last chance; the logs also stay in the old data directory
+	switch {
+	case r.replays():
+		if err := r.findLogs(ctx); err != nil {
+			return err
 		}
-	} else if err := r.findLogs(ctx); err != nil {
-		return err
+
+	case r.datadir != "" && !r.DryRun:
+		// This is the last chance to copy the stopped server's binary logs. An error loses nothing, because the logs
+		// also stay in the old data directory.
+		_ = r.shipOwn(ctx, r.chain.last().Database)
 	}
 
 	return r.checkFilters(ctx)
 }
 
+// carryOut stages the data, and then puts the data where the request wants it.
 func (r *restore) carryOut(ctx context.Context) error {
-	err := r.stageFiles(ctx)
-	if err == nil && r.wantsDatabase() {
-		err = r.stageDatabase(ctx)
+	err := r.stage(ctx)
+	if cause := context.Cause(ctx); cause != nil {
+		err = cause
 	}
-	if err == nil && r.datadir != "" {
-		err = mariadb.CheckUnused(r.datadir) // again: unpacking may have taken hours
-	}
-
-	if err = cmp.Or(context.Cause(ctx), err); err != nil {
-		if archive.Damaged(err) { // a mismatch may be this machine's fault, and is for a verify to record
+	if err != nil {
+		// Only a damaged archive is recorded. A mismatch may be this machine's fault, and is for a verify to record.
+		if archive.Damaged(err) {
 			r.blame(ctx, r.catalog, r.chain.last(), err)
 		}
+
 		if r.Into != "" {
-			_ = os.RemoveAll(r.unfinished()) // its name says what it is
+			// If the folder can't be removed, its name still warns the user.
+			_ = os.RemoveAll(r.unfinished())
 		}
 
 		return fmt.Errorf("nothing was restored: %w", err)
 	}
 
-	if r.DryRun || r.Into != "" {
+	switch {
+	case r.DryRun:
+		r.result.Items = r.staged
+		return nil
+	case r.Into != "":
 		return r.deliver()
-	}
-	if r.Beside {
+	case r.Beside:
 		return r.keepBeside(ctx)
+	default:
+		// A cancellation from here on would leave the site partly restored.
+		return r.putInForce(context.WithoutCancel(ctx))
+	}
+}
+
+// stage unpacks and verifies all requested data. It replaces no live data.
+func (r *restore) stage(ctx context.Context) error {
+	if err := r.stageFiles(ctx); err != nil {
+		return err
 	}
 
-	return r.putInForce(context.WithoutCancel(ctx))
+	if r.wantsDatabase() {
+		if err := r.stageDatabase(ctx); err != nil {
+			return err
+		}
+	}
+
+	if r.datadir != "" {
+		// Unpacking may have taken hours, so check again that the server is stopped.
+		return mariadb.CheckUnused(r.datadir)
+	}
+
+	return nil
 }
 
 // unfinished returns the subfolder of the --into folder that holds the restored data until its checksums are verified.
 func (r *restore) unfinished() string { return filepath.Join(r.Into, "unfinished") }
 
+// deliver moves the verified data to its final names in the --into folder.
 func (r *restore) deliver() error {
-	if !r.DryRun {
-		for _, name := range []string{"files", r.dataName()} {
-			err := os.Rename(filepath.Join(r.unfinished(), name), filepath.Join(r.Into, name))
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return err
-			}
-		}
-
-		if err := os.Remove(r.unfinished()); err != nil {
+	for _, name := range []string{filesName, r.dataName()} {
+		// A restore may have only files, or only a database.
+		err := os.Rename(filepath.Join(r.unfinished(), name), filepath.Join(r.Into, name))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
+	}
+
+	if err := os.Remove(r.unfinished()); err != nil {
+		return err
 	}
 
 	r.result.Items = r.staged
 	return nil
 }
 
-// putInForce replaces the live data with the staged data. It switches the tables first: that can fail on a lock, and
-// the folders then still match the tables.
+// putInForce replaces the live data with the staged data.
 func (r *restore) putInForce(ctx context.Context) error {
 	r.Meter.Begin("putting in force", 0, "")
 
+	// The tables come first. Their switch can fail on a lock, and the folders then still match the tables.
+	if err := r.commitTables(ctx); err != nil {
+		return err
+	}
+
+	return r.commitFolders()
+}
+
+// commitTables switches one database after the other, and adds each database to the result.
+func (r *restore) commitTables(ctx context.Context) error {
 	for _, l := range r.tables.Loads {
 		if err := r.tables.Switch(ctx, l); err != nil {
 			return err
@@ -231,14 +293,19 @@ func (r *restore) putInForce(ctx context.Context) error {
 		if l.Replaced {
 			item.Aside = archive.Text(l.Old)
 		}
-
 		r.result.Items = append(r.result.Items, item)
+
 		if l.Problem != "" {
 			r.result.Problems.Add("a trigger, view, routine, event or foreign key of %q is missing: %s",
 				l.Database, l.Problem)
 		}
 	}
 
+	return nil
+}
+
+// commitFolders swaps in the staged files, folders and data directory, and adds them to the result.
+func (r *restore) commitFolders() error {
 	if len(r.staged) == 0 {
 		return nil
 	}

@@ -10,7 +10,8 @@ import (
 
 // copyFolder returns a new path for a restored copy, in a place that no web server serves and no job cleans up.
 func (s *Site) copyFolder() string {
-	return filepath.Join(cmp.Or(s.Work, s.state), "copy-"+s.Now().Format("20060102-150405-")+strings.ToLower(rand.Text()[:4]))
+	name := "copy-" + s.Now().Format("20060102-150405-") + strings.ToLower(rand.Text()[:4])
+	return filepath.Join(cmp.Or(s.Work, s.state), name)
 }
 
 // keepBeside keeps the staged database in the running server, under its staging name, next to the live database.
@@ -23,7 +24,9 @@ func (r *restore) keepBeside(ctx context.Context) (err error) {
 	item := r.databaseItem(l.New)
 	r.Meter.Begin("comparing tables", 0, "")
 
-	if item.Rows, err = r.tables.Count(ctx, l); err != nil { // damage there may be the reason for this restore
+	item.Rows, err = r.tables.Count(ctx, l)
+	if err != nil {
+		// Damage to the live tables may be the reason for this restore, so the restore still succeeds.
 		r.result.Notes.Add("can't count the live rows: %v", err)
 	}
 

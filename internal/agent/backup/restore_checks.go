@@ -13,7 +13,8 @@ import (
 // administrator may have moved that folder and left a link.
 func (r *restore) livePath(target string) (live, liveRoot string) {
 	root := rootOf(r.chain.last(), target)
-	return resolve(root) + target[len(root):], resolve(root)
+	liveRoot = resolve(root)
+	return liveRoot + target[len(root):], liveRoot
 }
 
 // checkReplace returns an error if the live file or folder at target can't be replaced with an
@@ -26,12 +27,15 @@ func (r *restore) checkReplace(m tree.Manifest, target string) error {
 
 	live, _ := r.livePath(target)
 
-	// A link below the backed-up folder is the site's, and must not lead root elsewhere.
+	// The site controls the links below the backed-up folder. Such a link must not make root write elsewhere.
 	if parent := filepath.Dir(live); resolve(parent) != parent {
 		return fmt.Errorf("%q now leads through a symbolic link: restore the folder that holds the link", parent)
 	}
 
-	if link, err := os.Readlink(live); err == nil && link == string(m[target].Link) && r.Folder != "" {
+	// A user who names an unchanged link probably wants the link's target restored.
+	link, err := os.Readlink(live)
+	unchangedLink := err == nil && link == string(m[target].Link)
+	if unchangedLink && r.Folder != "" {
 		return fmt.Errorf("%q is only a link, and has not changed: %s", target, r.aboutTarget(m, target))
 	}
 

@@ -14,6 +14,7 @@ func (s *Site) damagedTables(ctx context.Context, b *catalog.Backup) ([]mariadb.
 	if b.Database.Damaged == 0 {
 		return nil, nil
 	}
+
 	tables, err := s.notedTables(ctx, b.Database.Notes)
 	return slices.DeleteFunc(tables, func(t mariadb.Table) bool { return !t.Damaged }), err
 }
@@ -28,19 +29,19 @@ func (r *restore) avoidDamage(ctx context.Context) error {
 	}
 
 	first := slices.IndexFunc(damaged, r.wanted)
-	older := r.catalog.Newest(func(b *catalog.Backup) bool {
-		if r.lacks(b) != nil || !b.Valid() || b.Database == nil {
-			return false
-		}
-		tables, err := r.damagedTables(ctx, b)
-		return err == nil && (len(tables) == 0 || !r.replays() && !slices.ContainsFunc(tables, r.wanted)) // the logs may name any table
-	})
+	wantsDamaged := first >= 0
+	wantsDamagedTable := wantsDamaged && r.Table != ""
+
+	older := r.catalog.Newest(func(b *catalog.Backup) bool { return r.hasIntactTables(ctx, b) })
+	olderLosesNothing := r.onlyTables() && (r.replays() || wantsDamagedTable)
+	chosenByUser := r.ID != ""
+
 	switch {
-	case r.ID == "" && older != nil && r.tablesToo() && r.Folder == "" && (r.replays() || r.Table != "" && first >= 0):
+	case older != nil && olderLosesNothing && !chosenByUser:
 		r.result.Notes.Add("starting from an older backup, because %s lacks the damaged table %q",
 			b.ID, damaged[max(first, 0)])
-		r.result.ID = older.ID
 
+		r.result.ID = older.ID
 		if r.To.IsZero() {
 			r.asOf = older.Time
 		}
@@ -48,14 +49,15 @@ func (r *restore) avoidDamage(ctx context.Context) error {
 		r.chain, err = r.catalog.Chain(older)
 		return err
 
-	case first >= 0 && r.Table != "" && older == nil:
+	case older == nil && wantsDamagedTable:
 		return fmt.Errorf("table %q was damaged when %s was taken, and no other backup has it", damaged[first], b.ID)
 
-	case first >= 0 && older != nil && (r.Table != "" || r.ID == ""):
+	case older != nil && wantsDamagedTable, older != nil && wantsDamaged && !chosenByUser:
 		return fmt.Errorf("%s lacks the damaged table %q: give the ID %s for the newest backup that has it, or this one's to restore the rest",
 			b.ID, damaged[first], older.ID)
 	}
 
+	// The restore goes on without the damaged tables.
 	r.tables.Missing = damaged
 	for _, t := range damaged {
 		if r.wanted(t) {
@@ -64,4 +66,23 @@ func (r *restore) avoidDamage(ctx context.Context) error {
 	}
 
 	return nil
+}
+
+// hasIntactTables reports whether b can serve the request, and none of the tables that the restore needs was damaged.
+func (r *restore) hasIntactTables(ctx context.Context, b *catalog.Backup) bool {
+	if r.lacks(b) != nil || !b.Valid() || b.Database == nil {
+		return false
+	}
+
+	damaged, err := r.damagedTables(ctx, b)
+	if err != nil {
+		return false
+	}
+
+	if r.replays() {
+		// The binary logs may name any table.
+		return len(damaged) == 0
+	}
+
+	return !slices.ContainsFunc(damaged, r.wanted)
 }

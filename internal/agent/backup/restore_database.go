@@ -24,47 +24,75 @@ func (r *restore) findServer(ctx context.Context) (err error) {
 	if r.Into != "" {
 		return mariadb.CheckProgram(ctx, b.Database.Server())
 	}
+
 	if r.MariaDB == nil {
 		return errors.New("the backup has a database, but the configuration has no mariadb block: add one, or use --folder or --into")
 	}
 
 	r.tables.Live, err = r.MariaDB.Connect(ctx)
-	if err == nil {
-		err = checkFit(b, r.tables.Live.Version())
+	if errors.Is(err, mariadb.ErrDown) {
+		return r.useStoppedServer(ctx, err)
 	}
-	if err == nil || errors.Is(err, mariadb.ErrDown) {
-		err = cmp.Or(mariadb.CheckProgram(ctx, b.Database.Server()), err)
-	}
-
-	switch {
-	case err == nil && r.DryRun:
-		return r.tables.Live.CheckPrimary(ctx)
-	case err == nil:
-		return cmp.Or(r.tables.Live.CheckPrimary(ctx), r.tables.Live.LockRestores(ctx))
-	case !errors.Is(err, mariadb.ErrDown):
+	if err != nil {
 		return err
-	case r.Database != "":
-		return fmt.Errorf("%w: start it to restore a database or a table, or restore all of it with --%s",
-			err, r.dataName())
 	}
 
-	r.datadir = resolve(cmp.Or(r.MariaDB.Data, string(r.chain.last().Database.Data)))
+	return r.useRunningServer(ctx)
+}
+
+// useRunningServer checks that the connected server can take the backup's tables, and locks out other restores.
+func (r *restore) useRunningServer(ctx context.Context) error {
+	b := r.chain.last()
+	if err := checkFit(b, r.tables.Live.Version()); err != nil {
+		return err
+	}
+
+	if err := mariadb.CheckProgram(ctx, b.Database.Server()); err != nil {
+		return err
+	}
+
+	primaryErr := r.tables.Live.CheckPrimary(ctx)
+	if r.DryRun {
+		return primaryErr
+	}
+
+	lockErr := r.tables.Live.LockRestores(ctx)
+	return cmp.Or(primaryErr, lockErr)
+}
+
+// useStoppedServer sets r.datadir, and checks that the data directory can be replaced. downErr is the error that
+// showed the server to be stopped.
+func (r *restore) useStoppedServer(ctx context.Context, downErr error) error {
+	b := r.chain.last()
+	if err := mariadb.CheckProgram(ctx, b.Database.Server()); err != nil {
+		return err
+	}
+
+	if r.Database != "" {
+		return fmt.Errorf("%w: start it to restore a database or a table, or restore all of it with --%s",
+			downErr, r.dataName())
+	}
+
+	r.datadir = resolve(cmp.Or(r.MariaDB.Data, string(b.Database.Data)))
 	if found := mariadb.FlavorIn(r.datadir); found != "" && found != r.flavor() {
 		return fmt.Errorf("%s is a backup of %s, but %s has the data of %s: restore with --into",
 			b.ID, r.flavor(), r.datadir, found)
 	}
 
+	// A server that seems to be stopped may only be listening on another socket.
 	return mariadb.CheckUnused(r.datadir)
 }
 
 // checkFit returns an error if a backup's tables can't go into a running server.
 func checkFit(b *catalog.Backup, live flavor.Version) error {
-	then := b.Database.Server()
-	if then.Flavor == live.Flavor && (live.Flavor == flavor.MariaDB || then.Series() == live.Series()) {
+	source := b.Database.Server()
+	seriesFits := live.Flavor == flavor.MariaDB || source.Series() == live.Series()
+	if source.Flavor == live.Flavor && seriesFits {
 		return nil
 	}
+
 	return fmt.Errorf("%s is a backup of %s, but this server is %s: restore it on %s %s",
-		b.ID, then, live, then.Flavor, then.Series())
+		b.ID, source, live, source.Flavor, source.Series())
 }
 
 // flavor returns the flavor of the backup's database, or else what the configuration calls the server.
@@ -82,6 +110,8 @@ func (r *restore) flavor() flavor.Flavor {
 // dataName returns the name of the data directory in the folder of --into.
 func (r *restore) dataName() string { return strings.ToLower(string(r.flavor())) }
 
+// databaseItem returns the result's item for a database. Depending on the restore, the item names the database, one
+// of its tables, or the whole data directory.
 func (r *restore) databaseItem(database string) Item {
 	kind := "database"
 	name := database
@@ -100,20 +130,33 @@ func (r *restore) databaseItem(database string) Item {
 	return Item{Kind: kind, Name: archive.Text(name), Time: r.asOf}
 }
 
+// wanted reports whether the request includes the table t.
 func (r *restore) wanted(t mariadb.Table) bool {
-	return r.Database == "" || t.Database == r.Database && (r.Table == "" || t.Name == r.Table)
+	if r.Database == "" {
+		return true
+	}
+
+	return t.Database == r.Database && (r.Table == "" || t.Name == r.Table)
 }
 
+// stageDatabase stages the database as tables in the running server, or else as a data directory.
 func (r *restore) stageDatabase(ctx context.Context) error {
 	switch {
 	case r.DryRun:
 		return r.listDatabases(ctx)
 	case r.tables.Live != nil:
 		return r.revive(ctx, filepath.Join(r.work, "mariadb"), r.stageTables)
+	default:
+		return r.stageDataDirectory(ctx)
 	}
+}
 
-	shutdown := func(ctx context.Context, s *mariadb.Scratch) error { return s.Shutdown(ctx) }
+// stageDataDirectory builds a data directory, either in the --into folder or to replace the stopped server's.
+func (r *restore) stageDataDirectory(ctx context.Context) error {
 	r.staged = append(r.staged, r.databaseItem(""))
+
+	// Another server will use the directory, so the throw-away server must stop cleanly.
+	shutdown := func(ctx context.Context, s *mariadb.Scratch) error { return s.Shutdown(ctx) }
 
 	if r.Into != "" {
 		if err := os.MkdirAll(r.unfinished(), 0o700); err != nil {
@@ -132,7 +175,10 @@ func (r *restore) stageDatabase(ctx context.Context) error {
 		return err
 	}
 
-	if err := errors.Join(mariadb.KeepOwnFiles(data, r.datadir), mariadb.HandOver(data, r.datadir)); err != nil {
+	// The owner is set last, so that the copied files get the owner too.
+	copyErr := mariadb.KeepOwnFiles(data, r.datadir)
+	ownerErr := mariadb.HandOver(data, r.datadir)
+	if err := errors.Join(copyErr, ownerErr); err != nil {
 		return err
 	}
 
@@ -144,15 +190,16 @@ func (r *restore) stageDatabase(ctx context.Context) error {
 	return stage.Plan(data, nil)
 }
 
-// listDatabases lists the databases that a dry run would restore. It can't know which ones the binary logs would
-// create.
+// listDatabases lists the databases that a dry run would restore. It can't know which databases the binary logs
+// would create.
 func (r *restore) listDatabases(ctx context.Context) error {
 	tables, err := r.notedTables(ctx, r.chain.last().Database.Notes)
 	if r.Database != "" && !slices.ContainsFunc(tables, r.wanted) {
 		r.result.Notes.Add("%s itself has no such table: check the name", r.result.ID)
 	}
 
-	if r.Database != "" || r.tables.Live == nil {
+	wholeDirectory := r.tables.Live == nil
+	if r.Database != "" || wholeDirectory {
 		r.staged = append(r.staged, r.databaseItem(r.Database))
 		return err
 	}
@@ -168,12 +215,13 @@ func (r *restore) listDatabases(ctx context.Context) error {
 }
 
 // revive unpacks the backup's database into the folder data, starts a throw-away server on it, and replays the
-// binary logs if requested. It then passes that server to the callback use.
+// binary logs if requested. It then passes the server to the callback use.
 func (r *restore) revive(ctx context.Context, data string, use func(context.Context, *mariadb.Scratch) error) error {
 	if err := r.unpackDatabase(ctx, r.chain, data); err != nil {
 		return err
 	}
 
+	// The checksums describe the moment of the backup, so they are compared before any log is replayed.
 	scratch, err := r.proveDatabase(ctx, r.chain.last().Database, data, r.work, r.wanted, &r.result.Compared)
 	if err != nil {
 		return err
@@ -193,6 +241,7 @@ func (r *restore) revive(ctx context.Context, data string, use func(context.Cont
 	return use(ctx, scratch)
 }
 
+// replay downloads the binary logs, and applies them to the throw-away server.
 func (r *restore) replay(ctx context.Context, scratch *mariadb.Scratch) error {
 	replay, err := r.fetchLogs(ctx)
 	r.result.Transactions = replay.Transactions
@@ -200,38 +249,26 @@ func (r *restore) replay(ctx context.Context, scratch *mariadb.Scratch) error {
 		return err
 	}
 
-	if err := scratch.Replay(ctx, replay.Files, replay.Offset, r.step("replaying", "transactions")(int64(replay.Transactions))); err != nil {
+	count := r.step("replaying", "transactions")(int64(replay.Transactions))
+	if err := scratch.Replay(ctx, replay.Files, replay.Offset, count); err != nil {
 		return err
 	}
 
 	return r.checkStatements(ctx, scratch, replay)
 }
 
+// stageTables copies the requested tables from the throw-away server into staging databases of the running server.
 func (r *restore) stageTables(ctx context.Context, scratch *mariadb.Scratch) (err error) {
-	if r.tables.Replicas, err = r.replicas(ctx); err != nil {
+	r.tables.Replicas, err = r.replicas(ctx)
+	if err != nil {
 		return fmt.Errorf("read the servers' notes: %w", err)
 	}
 
 	r.tables.Salvage = r.copyFolder()
 
-	databases := []string{r.Database}
-	if r.Database == "" {
-		live, err := r.tables.Live.Databases(ctx)
-		if err != nil {
-			return err
-		}
-
-		if databases, err = scratch.Databases(ctx); err != nil {
-			return err
-		}
-
-		for _, name := range live {
-			if !slices.Contains(databases, name) {
-				r.result.Notes.Add("database %q did not exist then; it stays as it is", name)
-			}
-		}
-
-		r.result.Notes.Add("accounts and grants stay as they are; to restore them too, stop %s first", r.flavor())
+	databases, err := r.databasesToStage(ctx, scratch)
+	if err != nil {
+		return err
 	}
 
 	for _, name := range databases {
@@ -241,4 +278,31 @@ func (r *restore) stageTables(ctx context.Context, scratch *mariadb.Scratch) (er
 	}
 
 	return nil
+}
+
+// databasesToStage returns the requested database, or else all of the site's databases in the throw-away server. In
+// the second case, it adds notes about what the restore leaves unchanged.
+func (r *restore) databasesToStage(ctx context.Context, scratch *mariadb.Scratch) ([]string, error) {
+	if r.Database != "" {
+		return []string{r.Database}, nil
+	}
+
+	live, err := r.tables.Live.Databases(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	restored, err := scratch.Databases(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, name := range live {
+		if !slices.Contains(restored, name) {
+			r.result.Notes.Add("database %q did not exist then; it stays as it is", name)
+		}
+	}
+	r.result.Notes.Add("accounts and grants stay as they are; to restore them too, stop %s first", r.flavor())
+
+	return restored, nil
 }

@@ -9,13 +9,17 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/tree"
 )
 
+// filesName is the subfolder of the --into folder that gets the restored files.
+const filesName = "files"
+
+// stageFiles stages the requested file or folder, or else all backed-up folders. A dry run only lists them.
 func (r *restore) stageFiles(ctx context.Context) error {
 	b := r.chain.last()
-	targets := []string{r.Folder}
-
-	if b.Files == nil || r.Folder == "" && !r.everything() {
+	if b.Files == nil || r.onlyTables() {
 		return nil
 	}
+
+	targets := []string{r.Folder}
 	if r.Folder == "" {
 		targets = convert[string](b.Files.Folders)
 	}
@@ -29,10 +33,13 @@ func (r *restore) stageFiles(ctx context.Context) error {
 		r.result.Notes.Add("files have no log to replay: they are as the backup found them at %s", clock(b.Started))
 	}
 
+	// Check every target before the slow unpacking begins.
 	for i := range targets {
-		if targets[i], err = r.inManifest(m, targets[i]); err != nil {
+		targets[i], err = r.inManifest(m, targets[i])
+		if err != nil {
 			return err
 		}
+
 		if err := r.checkReplace(m, targets[i]); err != nil {
 			return err
 		}
@@ -47,10 +54,10 @@ func (r *restore) stageFiles(ctx context.Context) error {
 			item.Kind = "file"
 		}
 		if r.Into != "" {
-			item.Name = archive.Text(filepath.Join(r.Into, "files", target))
+			item.Name = archive.Text(filepath.Join(r.Into, filesName, target))
 		}
-
 		r.staged = append(r.staged, item)
+
 		if !r.DryRun {
 			if err := r.stageFolder(ctx, m, target); err != nil {
 				return err
@@ -65,7 +72,8 @@ func (r *restore) stageFiles(ctx context.Context) error {
 // if needed. It fails if the backup lacks the path.
 func (r *restore) inManifest(m tree.Manifest, path string) (string, error) {
 	if _, known := m[path]; !known {
-		path = resolve(path) // such as current/uploads, where current is a link
+		// The path may be like current/uploads, where current is a link.
+		path = resolve(path)
 	}
 
 	if _, known := m[path]; !known {
@@ -76,6 +84,7 @@ func (r *restore) inManifest(m tree.Manifest, path string) (string, error) {
 	return path, nil
 }
 
+// stageFolder unpacks and verifies the file or folder target. Without --into, it also plans the swap with the live data.
 func (r *restore) stageFolder(ctx context.Context, m tree.Manifest, target string) error {
 	build := func(root string) error {
 		if err := r.unpackFiles(ctx, r.chain, m, root, target); err != nil {
@@ -85,13 +94,14 @@ func (r *restore) stageFolder(ctx context.Context, m tree.Manifest, target strin
 	}
 
 	if r.Into != "" {
-		return build(filepath.Join(r.unfinished(), "files"))
+		return build(filepath.Join(r.unfinished(), filesName))
 	}
 
 	root := rootOf(r.chain.last(), target)
 	live, liveRoot := r.livePath(target)
 
-	if err := r.checkReplace(m, target); err != nil { // again: unpacking the other folders may have taken hours
+	// Unpacking the other folders may have taken hours, so check again.
+	if err := r.checkReplace(m, target); err != nil {
 		return err
 	}
 
@@ -105,12 +115,17 @@ func (r *restore) stageFolder(ctx context.Context, m tree.Manifest, target strin
 	}
 
 	// If the target's parents are gone too, they come back with their owners and modes.
-	for ; target != root && !exists(filepath.Dir(live)); stage.Target = archive.Text(live) {
-		target, live = filepath.Dir(target), filepath.Dir(live)
+	for target != root && !exists(filepath.Dir(live)) {
+		target = filepath.Dir(target)
+		live = filepath.Dir(live)
 		if err := m[target].Apply(stage.New() + target); err != nil {
 			return err
 		}
+
+		stage.Target = archive.Text(live)
 	}
 
-	return stage.Plan(stage.New()+target, tree.Excludes(convert[string](r.chain.last().Files.Exclude)).Find(live))
+	// Excluded files are not in the backup, so they move from the live folder into the restored folder.
+	excludes := tree.Excludes(convert[string](r.chain.last().Files.Exclude))
+	return stage.Plan(stage.New()+target, excludes.Find(live))
 }

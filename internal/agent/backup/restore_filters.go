@@ -17,8 +17,13 @@ import (
 func (r *restore) checkFilters(ctx context.Context) error {
 	db := r.chain.last().Database
 	filters, err := r.logFilters(ctx)
-	if err != nil || len(filters) == 0 && (db.Settings == nil || len(db.Settings.Filters.Replicate) == 0) {
+	if err != nil {
 		return err
+	}
+
+	hasReplicationFilter := db.Settings != nil && len(db.Settings.Filters.Replicate) > 0
+	if len(filters) == 0 && !hasReplicationFilter {
+		return nil
 	}
 
 	databases := []string{r.Database}
@@ -31,7 +36,12 @@ func (r *restore) checkFilters(ctx context.Context) error {
 	}
 
 	for _, name := range databases {
-		if err := r.inexact(r.gap(name, filters)); err != nil {
+		reason := r.gap(name, filters)
+		if reason == "" {
+			continue
+		}
+
+		if err := r.inexact(reason); err != nil {
 			return err
 		}
 	}
@@ -44,39 +54,40 @@ func (r *restore) checkFilters(ctx context.Context) error {
 	return nil
 }
 
-// inexact handles a reason why the restored data may differ from the original; "" means none. It
-// returns the reason as an error, except with --beside or --into: those replace no live data, so it
-// only adds a note for the user.
+// inexact returns as an error the reason why the restored data may differ from the original. A restore with
+// --beside or --into replaces no live data, so there the reason only becomes a note for the user.
 func (r *restore) inexact(reason string) error {
-	switch {
-	case reason == "":
-	case r.Beside || r.Into != "":
+	if r.Beside || r.Into != "" {
 		r.result.Notes.Add("%s", reason)
-	default:
-		return fmt.Errorf("%s; to see what there is, add --beside or --into", reason)
+		return nil
 	}
 
-	return nil
+	return fmt.Errorf("%s; to see what there is, add --beside or --into", reason)
 }
 
 // checkStatements returns an error if the replayed statements call a nondeterministic function, and so may have
 // produced other values. The binary log formats ROW and MIXED log the values themselves.
 func (r *restore) checkStatements(ctx context.Context, scratch *mariadb.Scratch, replay binlog.Replay) (err error) {
-	var function string
 	settings := r.chain.last().Database.Settings
-	if replay.Unrepeatable != nil {
+
+	var function string
+	switch {
+	case replay.Unrepeatable != nil:
 		function = replay.Unrepeatable.Function
-	} else if settings != nil && settings.Format == "STATEMENT" {
+
+	case settings != nil && settings.Format == "STATEMENT":
+		// The logs don't show the calls inside column defaults, triggers and stored functions.
 		function, err = scratch.Unrepeatable(ctx, r.Database)
 	}
-
 	if function == "" {
 		return err
 	}
 
-	return r.inexact(fmt.Sprintf("the site calls %s, and binlog_format=STATEMENT did not log the results: restore a backup as it is, without --to", function))
+	reason := fmt.Sprintf("the site calls %s, and binlog_format=STATEMENT did not log the results: restore a backup as it is, without --to", function)
+	return r.inexact(reason)
 }
 
+// siteDatabases returns the sorted names of the tables' databases, without Drover's own databases.
 func siteDatabases(tables []mariadb.Table) []string {
 	names := map[string]bool{}
 	for _, t := range tables {
@@ -120,7 +131,8 @@ func (r *restore) gap(database string, filters []mariadb.LogFilter) string {
 // of a replica, its primary's logs.
 func (r *restore) logFilters(ctx context.Context) (all []mariadb.LogFilter, err error) {
 	db := r.chain.last().Database
-	if db.Position.Primary != 0 {
+	fromReplica := db.Position.Primary != 0
+	if fromReplica {
 		index, _, err := binlog.Load(ctx, r.repo)
 		if err != nil {
 			return nil, err
@@ -144,7 +156,8 @@ func (r *restore) logFilters(ctx context.Context) (all []mariadb.LogFilter, err 
 	var own mariadb.LogFilter
 	if db.Settings != nil {
 		own = db.Settings.Filters.Log
-	} else if r.tables.Live != nil { // Drover 0.2.0 noted no filter, so today's is the best evidence
+	} else if r.tables.Live != nil {
+		// Drover 0.2.0 recorded no filter, so the server's current filter is the best evidence.
 		own, err = r.tables.Live.LogFilter(ctx)
 	}
 
@@ -160,17 +173,27 @@ func (r *restore) logFilters(ctx context.Context) (all []mariadb.LogFilter, err 
 func (s *Site) replicas(ctx context.Context) (known mariadb.Replicas, err error) {
 	files, err := s.repo.List(ctx, catalog.ServersFolder)
 	for _, f := range files {
-		var note Server
-		if f.Partial() ||
-			s.repo.GetRecord(ctx, f.Name, &note) != nil ||
-			note.Role != FreshReplica && note.Role != StaleReplica {
-			continue // without a note, a replica counts as filtered
+		if f.Partial() {
+			continue
 		}
 
-		if note.Filtered {
+		var server Server
+		if err := s.repo.GetRecord(ctx, f.Name, &server); err != nil {
+			// Skipping is safe, because a replica without a record counts as filtered.
+			continue
+		}
+		if server.Role != FreshReplica && server.Role != StaleReplica {
+			continue
+		}
+
+		if server.Filtered {
 			known.Filtered = true
-		} else if note.ServerID != 0 && s.Now().Sub(note.Seen).Abs() <= s.Takeover {
-			known.Plain = append(known.Plain, note.ServerID)
+			continue
+		}
+
+		recent := s.Now().Sub(server.Seen).Abs() <= s.Takeover
+		if server.ServerID != 0 && recent {
+			known.Plain = append(known.Plain, server.ServerID)
 		}
 	}
 

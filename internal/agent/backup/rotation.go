@@ -20,7 +20,7 @@ func (p *part) repository() store.Config {
 	return c.Repository
 }
 
-// CheckSecret returns why backups can't follow a rotation of the SSH key at path.
+// CheckSecret returns an error if backups can't follow a rotation of the SSH key at path.
 func (p *part) CheckSecret(_ context.Context, path string) error {
 	if err := keyring.RefuseCopy(p.repository().Key, path); err != nil {
 		return fmt.Errorf("its backup %w", err)
@@ -38,15 +38,19 @@ func (p *part) VerifySecret(ctx context.Context, path string, c secrets.Change) 
 		return nil
 	}
 
-	trial := filepath.Join(p.host.State, "trial.ssh")
-	defer os.Remove(trial) //nolint:errcheck // only root can read a leftover
+	trialPath := filepath.Join(p.host.State, "trial.ssh")
+	defer os.Remove(trialPath) //nolint:errcheck // only root can read a leftover
 
-	return verifyKeys(repository.String(), c, func(key string) error {
-		repository.Key = trial
-		if key == c.Values()[0] {
+	login := func(key string) error {
+		// ssh reads its key from a file. The key in use is at path, and the other key needs a temporary file.
+		keyInUse := c.Values()[0]
+		if key == keyInUse {
 			repository.Key = path
-		} else if err := atomicfile.Write(trial, []byte(key), 0o600); err != nil {
-			return err
+		} else {
+			if err := atomicfile.Write(trialPath, []byte(key), 0o600); err != nil {
+				return err
+			}
+			repository.Key = trialPath
 		}
 
 		s, err := store.Open(ctx, repository)
@@ -55,28 +59,41 @@ func (p *part) VerifySecret(ctx context.Context, path string, c secrets.Change) 
 		}
 
 		return s.Close()
-	})
+	}
+
+	return verifyKeys(repository.String(), c, login)
 }
 
-func verifyKeys(place string, c secrets.Change, login func(key string) error) error {
+// verifyKeys checks that a login with the new key succeeds and, at the step Retire, that a login with the old key is
+// denied. repository is the name to use in errors.
+func verifyKeys(repository string, c secrets.Change, login func(key string) error) error {
 	keys, err := remote.NewSuccession(c.Old, c.New)
 	if err != nil {
 		return err
 	}
 
-	if err := login(c.New); errors.Is(err, remote.ErrDenied) {
+	err = login(c.New)
+	if errors.Is(err, remote.ErrDenied) {
 		return fmt.Errorf("%s refuses the new key: add a line to authorized_keys there, with the old key's options, for %s",
-			place, keys.New)
-	} else if err != nil || c.Step != cluster.Retire {
+			repository, keys.New)
+	}
+	if err != nil {
 		return err
 	}
 
-	if err := login(c.Old); err == nil {
-		return fmt.Errorf("%s still accepts the old key: run drover deploy apply, or delete from authorized_keys there %s",
-			place, keys.Old)
-	} else if !errors.Is(err, remote.ErrDenied) {
+	if c.Step != cluster.Retire {
+		return nil
+	}
+
+	// Only a denial proves that the old key is gone. Any other error leaves the question open.
+	err = login(c.Old)
+	if errors.Is(err, remote.ErrDenied) {
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 
-	return nil
+	return fmt.Errorf("%s still accepts the old key: run drover deploy apply, or delete from authorized_keys there %s",
+		repository, keys.Old)
 }

@@ -44,9 +44,11 @@ func (s *Site) checkHashes(ctx context.Context, c chain) error {
 	return nil
 }
 
+// manifest reads the list of all files that the chain unpacks to.
 func (s *Site) manifest(ctx context.Context, c chain) (tree.Manifest, error) {
 	m := tree.Manifest{}
-	return m, s.repo.Read(ctx, c.last().Files.Notes, nil, m.Read)
+	err := s.repo.Read(ctx, c.last().Files.Notes, nil, m.Read)
+	return m, err
 }
 
 // unpackFiles unpacks a full backup and its incremental backups (c) into the folder root. It takes only the files at or
@@ -56,9 +58,9 @@ func (s *Site) unpackFiles(ctx context.Context, c chain, m tree.Manifest, root, 
 		return err
 	}
 
-	count := s.step("unpacking files", progress.Bytes)(c.sum(func(b *catalog.Backup) int64 {
-		return b.Files.Archive.Size
-	}))
+	size := c.sum(func(b *catalog.Backup) int64 { return b.Files.Archive.Size })
+	count := s.step("unpacking files", progress.Bytes)(size)
+
 	for _, b := range c {
 		err := s.repo.Read(ctx, b.Files.Archive, count, func(r io.Reader) error {
 			return tree.Unpack(ctx, r, root, top)
@@ -74,23 +76,27 @@ func (s *Site) unpackFiles(ctx context.Context, c chain, m tree.Manifest, root, 
 	return m.SetAttributes(ctx, root, top)
 }
 
+// compareFiles compares the unpacked files at or below top with the manifest, and adds their number and size to total.
 func (s *Site) compareFiles(ctx context.Context, m tree.Manifest, root, top string, total *Compared) error {
 	files, bytes := m.Total(top)
-	total.Files = total.Files + files
-	total.Bytes = total.Bytes + bytes
-	return m.Compare(ctx, root, top, s.step("comparing files", progress.Bytes)(bytes))
+	total.Files += files
+	total.Bytes += bytes
+
+	count := s.step("comparing files", progress.Bytes)(bytes)
+	return m.Compare(ctx, root, top, count)
 }
 
 // unpackDatabase unpacks and prepares a chain as the data directory data, which must not exist yet.
 func (s *Site) unpackDatabase(ctx context.Context, c chain, data string) error {
 	server := c.last().Database.Server()
-	count := s.step("unpacking and preparing "+string(server.Flavor), progress.Bytes)(c.sum(func(b *catalog.Backup) int64 {
-		return b.Database.Archive.Size
-	}))
+	size := c.sum(func(b *catalog.Backup) int64 { return b.Database.Archive.Size })
+	count := s.step("unpacking and preparing "+string(server.Flavor), progress.Bytes)(size)
 
+	// The full backup is unpacked in place. Each later backup is unpacked beside it, and Prepare merges the two.
 	folder := data
 	for _, b := range c {
-		if err := s.repo.Read(ctx, b.Database.Archive, count, func(r io.Reader) error { return mariadb.Unpack(ctx, server, r, data, folder) }); err != nil {
+		unpack := func(r io.Reader) error { return mariadb.Unpack(ctx, server, r, data, folder) }
+		if err := s.repo.Read(ctx, b.Database.Archive, count, unpack); err != nil {
 			return err
 		}
 
@@ -107,7 +113,9 @@ func (s *Site) unpackDatabase(ctx context.Context, c chain, data string) error {
 // proveDatabase starts a throw-away server on the unpacked data directory (data). It compares each
 // table that the callback wanted selects with the checksum recorded in the backup. The caller
 // closes the returned server.
-func (s *Site) proveDatabase(ctx context.Context, db *catalog.Database, data, work string, wanted func(mariadb.Table) bool, total *Compared) (*mariadb.Scratch, error) {
+func (s *Site) proveDatabase(
+	ctx context.Context, db *catalog.Database, data, work string, wanted func(mariadb.Table) bool, total *Compared,
+) (*mariadb.Scratch, error) {
 	tables, err := s.notedTables(ctx, db.Notes)
 	if err != nil {
 		return nil, err
@@ -129,19 +137,21 @@ func (s *Site) proveDatabase(ctx context.Context, db *catalog.Database, data, wo
 
 	for _, t := range tables {
 		if t.Sum != "" {
-			total.Tables = total.Tables + 1
-			total.Rows = total.Rows + t.Rows
+			total.Tables++
+			total.Rows += t.Rows
 		}
 	}
 
 	total.Notes.AddSome(unnoted(tables))
 	for _, t := range tables {
-		if t.Damaged && len(s.Recipients) > 0 { // otherwise the catalog names it
+		// If the backup is not encrypted, the catalog already names the damaged tables.
+		if t.Damaged && len(s.Recipients) > 0 {
 			total.Notes.Add("the backup lacks table %q, which was damaged", t)
 		}
 	}
 
-	if err := scratch.Compare(ctx, tables, s.step("comparing tables", "rows")(total.Rows)); err != nil {
+	count := s.step("comparing tables", "rows")(total.Rows)
+	if err := scratch.Compare(ctx, tables, count); err != nil {
 		scratch.Close()
 		return nil, err
 	}
@@ -149,6 +159,7 @@ func (s *Site) proveDatabase(ctx context.Context, db *catalog.Database, data, wo
 	return scratch, nil
 }
 
+// notedTables reads a backup's list of tables, with their row counts and checksums.
 func (s *Site) notedTables(ctx context.Context, notes archive.File) (all []mariadb.Table, err error) {
 	err = s.repo.Read(ctx, notes, nil, func(r io.Reader) error { return json.NewDecoder(r).Decode(&all) })
 	return all, err

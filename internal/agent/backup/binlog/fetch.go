@@ -19,12 +19,14 @@ type Replay struct {
 	Files        []string
 	Offset       int64 // of the first transaction, in the first file
 	Transactions int
-	Unrepeatable *Unrepeatable // the first that touches the wanted database
+	Unrepeatable *Unrepeatable // the first such statement that touches the wanted database
 }
 
 // Fetch downloads the binary logs of p into a folder. If the time limit (to) is not zero, it cuts them before the first
-// transaction later than that. database names the database to restore, or is "" for all.
-func (p Path) Fetch(ctx context.Context, r *archive.Repository, folder, database string, to time.Time, count tool.Counter) (Replay, error) {
+// transaction after the limit. database names the database to restore, or is "" for all.
+func (p Path) Fetch(
+	ctx context.Context, r *archive.Repository, folder, database string, to time.Time, count tool.Counter,
+) (Replay, error) {
 	c := cutter{
 		database: database,
 		to:       to,
@@ -41,8 +43,9 @@ func (p Path) Fetch(ctx context.Context, r *archive.Repository, folder, database
 			return Replay{}, fetched
 		}
 
-		// Damage after the wanted time does no harm.
-		switch done, err := c.cut(path, i == 0); {
+		// A damaged log is still read up to the damage, because damage after the requested time does no harm.
+		done, err := c.cut(path, i == 0)
+		switch {
 		case done && err == nil:
 			return c.Replay, nil
 		case fetched != nil:
@@ -52,7 +55,8 @@ func (p Path) Fetch(ctx context.Context, r *archive.Repository, folder, database
 		}
 	}
 
-	if !c.own && c.Transactions == 0 && !c.state.equal(c.want) {
+	foundStart := c.own || c.Transactions > 0 || c.state.equal(c.want)
+	if !foundStart {
 		return Replay{}, fmt.Errorf("the primary's binary logs don't have the backup's position %s", p.from.GTID)
 	}
 
@@ -76,15 +80,24 @@ func (l *Log) Check(ctx context.Context, r *archive.Repository, count tool.Count
 // calls read again.
 func (l *Log) retry(ctx context.Context, r *archive.Repository, read func() error) error {
 	for {
-		var now Log
-		err := read()
-		damage, damaged := errors.AsType[*archive.DamageError](err)
-		unchanged := func(p Piece) bool { return p.Name == damage.Name && slices.Contains(l.Pieces, p) }
-		if !damaged || r.GetRecord(ctx, l.record(), &now) != nil || slices.ContainsFunc(now.Pieces, unchanged) {
-			return err
+		readErr := read()
+		damage, damaged := errors.AsType[*archive.DamageError](readErr)
+		if !damaged {
+			return readErr
 		}
 
-		l.Pieces = now.Pieces
+		var current Log
+		if err := r.GetRecord(ctx, l.record(), &current); err != nil {
+			return readErr
+		}
+
+		// If the record still lists the same piece, the damage is real.
+		unchanged := func(p Piece) bool { return p.Name == damage.Name && slices.Contains(l.Pieces, p) }
+		if slices.ContainsFunc(current.Pieces, unchanged) {
+			return readErr
+		}
+
+		l.Pieces = current.Pieces
 	}
 }
 
@@ -96,10 +109,16 @@ func (l *Log) fetch(ctx context.Context, r *archive.Repository, path string, cou
 	}
 	defer f.Close()
 
+	appendPiece := func(in io.Reader) error {
+		_, err := io.Copy(f, in)
+		return err
+	}
+
 	for _, p := range l.Pieces {
-		if err := r.Read(ctx, p.File, count, func(in io.Reader) error { _, err := io.Copy(f, in); return err }); err != nil {
-			if cut := f.Truncate(p.Start); cut != nil {
-				return cut
+		if err := r.Read(ctx, p.File, count, appendPiece); err != nil {
+			// Fetch may still use the file, so no byte of the failed piece may stay.
+			if truncateErr := f.Truncate(p.Start); truncateErr != nil {
+				return truncateErr
 			}
 			return err
 		}
@@ -111,11 +130,25 @@ func (l *Log) fetch(ctx context.Context, r *archive.Repository, path string, cou
 // A cutter finds the first and the last transaction to replay.
 type cutter struct {
 	Replay
-	from        Position
-	own         bool // the logs are those of the backup's server, so from.Offset applies
-	state, want history
-	to          time.Time
-	database    string
+	from     Position
+	own      bool    // the logs are those of the backup's server, so from.Offset applies
+	state    history // the GTIDs up to the last skipped event
+	want     history // the GTIDs that the backup contains
+	to       time.Time
+	database string
+}
+
+// isAfterBackup reports whether the event e comes after the backup's position. first is true in the first log.
+func (c *cutter) isAfterBackup(e event, first bool) bool {
+	switch {
+	case c.Transactions > 0:
+		return true
+	case c.own:
+		return !first || e.offset >= c.from.Offset
+	default:
+		// A replica's offset means nothing in its primary's logs, so the GTIDs decide.
+		return c.state.equal(c.want)
+	}
 }
 
 // cut adds a log file to the replay. If the file has a transaction after the requested time, cut truncates it there and
@@ -125,11 +158,9 @@ func (c *cutter) cut(path string, first bool) (done bool, err error) {
 	before := c.Transactions
 
 	end, err := scan(path, func(e event) bool {
-		started := c.Transactions > 0 ||
-			c.own && (!first || e.offset >= c.from.Offset) ||
-			!c.own && c.state.equal(c.want)
-		if !started {
+		if !c.isAfterBackup(e, first) {
 			c.state.add(e)
+			return true
 		}
 
 		if c.Transactions > 0 && c.Unrepeatable == nil {
@@ -138,7 +169,8 @@ func (c *cutter) cut(path string, first bool) (done bool, err error) {
 			}
 		}
 
-		if !started || !e.begins() && e.kind != incidentEvent {
+		// The replay can end only where a transaction begins, or at an incident.
+		if !e.begins() && e.kind != incidentEvent {
 			return true
 		}
 
@@ -162,7 +194,8 @@ func (c *cutter) cut(path string, first bool) (done bool, err error) {
 	case incident:
 		err = fmt.Errorf("the server lost changes at offset %d: restore to an earlier time", end)
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		err = os.Truncate(path, end) // the server crashed while writing; the replay rolls that transaction back
+		// The server crashed while it wrote an event. The replay rolls the unfinished transaction back.
+		err = os.Truncate(path, end)
 	}
 
 	if c.Transactions > before {

@@ -85,8 +85,10 @@ func Load(ctx context.Context, r *archive.Repository) (x Index, damaged []error,
 		}
 
 		l := new(Log)
-		switch err := r.GetRecord(ctx, f.Name, l); {
-		case err == nil && Folder+"/"+l.Key != path.Dir(f.Name): // pruning removes the folder that the key names
+		err := r.GetRecord(ctx, f.Name, l)
+		switch {
+		case err == nil && Folder+"/"+l.Key != path.Dir(f.Name):
+			// Pruning removes the folder that the key names, so a wrong key would delete other files.
 			damaged = append(damaged, &archive.DamageError{Name: f.Name, Problem: "it belongs in another folder"})
 		case err == nil:
 			x[l.Key] = l
@@ -121,6 +123,14 @@ func (p Path) Until() time.Time {
 // Own reports whether the binary logs in p come from the server that was backed up, and not from that server's primary.
 func (p Path) Own() bool { return p.Logs[0].Key == p.from.Log }
 
+// reachesBackup reports whether the logs in p have been stored at least up to the backup's position.
+func (p Path) reachesBackup() bool {
+	if p.Own() {
+		return p.Logs[0].size() >= p.from.Offset
+	}
+	return p.Until().After(p.from.Time)
+}
+
 // Broken reports whether this sequence of binary logs ends at a gap: its last log names a successor that is not stored.
 func (p Path) Broken() bool { return p.Logs[len(p.Logs)-1].Next != "" }
 
@@ -129,7 +139,8 @@ func (p Path) Broken() bool { return p.Logs[len(p.Logs)-1].Next != "" }
 // never the first log.
 func (p Path) Filters(to time.Time) (all []mariadb.LogFilter) {
 	for i, l := range p.Logs {
-		if l.Filter.Name() != "" && (i == 0 || to.IsZero() || !l.Created.After(to)) {
+		replayed := i == 0 || to.IsZero() || !l.Created.After(to)
+		if replayed && l.Filter.Name() != "" {
 			all = append(all, l.Filter)
 		}
 	}
@@ -153,11 +164,11 @@ func (x Index) starts(at Position) (all []*Log) {
 		all = append(all, own)
 	}
 
+	// GTIDs repeat after a restore, so take the primary's newest log that is older than the backup.
 	var best *Log
 	for _, l := range x {
-		// GTIDs repeat after a restore. The log must be older than the backup, and the newest such.
-		if l.Server == at.Primary && !l.Created.After(at.Time) && l.beginsBefore(parseHistory(at.GTID)) &&
-			(best == nil || l.Created.After(best.Created) || l.Created.Equal(best.Created) && l.Key > best.Key) {
+		candidate := l.Server == at.Primary && !l.Created.After(at.Time) && l.beginsBefore(parseHistory(at.GTID))
+		if candidate && (best == nil || l.isNewerThan(best)) {
 			best = l
 		}
 	}
@@ -169,16 +180,25 @@ func (x Index) starts(at Position) (all []*Log) {
 	return all
 }
 
+// isNewerThan orders logs by the time of their creation, and then by their keys.
+func (l *Log) isNewerThan(other *Log) bool {
+	if l.Created.Equal(other.Created) {
+		return l.Key > other.Key
+	}
+	return l.Created.After(other.Created)
+}
+
 // Paths returns each gapless sequence of binary logs that can be replayed on top of a backup taken
 // at the given position. The sequence that reaches the latest time comes first.
 func (x Index) Paths(from Position) (all []Path) {
 	for _, l := range x.starts(from) {
+		// The limit on the length ends the loop if the records link in a circle.
 		p := Path{from: from}
 		for ; l != nil && len(p.Logs) < len(x); l = x[l.Next] {
 			p.Logs = append(p.Logs, l)
 		}
 
-		if p.Own() && p.Logs[0].size() >= from.Offset || !p.Own() && p.Until().After(from.Time) {
+		if p.reachesBackup() {
 			all = append(all, p)
 		}
 	}
@@ -192,7 +212,8 @@ func (x Index) Paths(from Position) (all []Path) {
 func (x Index) Beyond(from Position, t time.Time) bool {
 	reached := x.reached([]Position{from})
 	for _, l := range x {
-		if !reached[l] && l.Until.After(t) && !l.Created.Before(t.Truncate(time.Second)) {
+		later := l.Until.After(t) && !l.Created.Before(t.Truncate(time.Second))
+		if later && !reached[l] {
 			return true
 		}
 	}
@@ -203,6 +224,7 @@ func (x Index) Beyond(from Position, t time.Time) bool {
 // Furthest returns the latest time that any server's logs reach.
 func (x Index) Furthest() time.Time { return Path{Logs: slices.Collect(maps.Values(x))}.Until() }
 
+// reached returns the set of logs that follow without a gap on any of the positions.
 func (x Index) reached(positions []Position) map[*Log]bool {
 	reached := map[*Log]bool{}
 	for _, at := range positions {
@@ -222,11 +244,10 @@ func (x Index) reached(positions []Position) map[*Log]bool {
 func (x Index) Expired(kept []Position) (folders []string) {
 	reached := x.reached(kept)
 	for _, l := range x {
-		if len(kept) > 0 &&
-			!reached[l] &&
-			!slices.ContainsFunc(kept, func(at Position) bool {
-				return !l.Until.Before(at.Time) || l.Created.After(at.Time)
-			}) {
+		outlastsBackup := slices.ContainsFunc(kept, func(at Position) bool {
+			return !l.Until.Before(at.Time) || l.Created.After(at.Time)
+		})
+		if len(kept) > 0 && !reached[l] && !outlastsBackup {
 			folders = append(folders, l.folder())
 		}
 	}

@@ -20,29 +20,40 @@ func Unpack(r io.Reader, folder, base string) error {
 		return err
 	}
 
-	for in := tar.NewReader(r); ; {
+	in := tar.NewReader(r)
+	for {
 		h, err := in.Next()
-		switch {
-		case errors.Is(err, io.EOF):
+		if errors.Is(err, io.EOF) {
 			return nil
-		case err != nil:
+		}
+		if err != nil {
 			return err
-		case !filepath.IsLocal(h.Name) || h.Typeflag != tar.TypeDir && h.Typeflag != tar.TypeReg:
-			err = fmt.Errorf("the archive has %q: expected a file or a folder in the data directory", h.Name)
-		case h.Typeflag == tar.TypeDir:
-			err = os.MkdirAll(filepath.Join(folder, h.Name), 0o750)
-		case base == "":
-			err = write(filepath.Join(folder, h.Name), 0, h.Size, in)
-		default:
-			err = patch(folder, base, h, in)
 		}
 
-		if err != nil {
+		if err := unpackMember(folder, base, h, in); err != nil {
 			return err
 		}
 	}
 }
 
+func unpackMember(folder, base string, h *tar.Header, data io.Reader) error {
+	isFileOrFolder := h.Typeflag == tar.TypeReg || h.Typeflag == tar.TypeDir
+	if !filepath.IsLocal(h.Name) || !isFileOrFolder {
+		return fmt.Errorf("the archive has %q: expected a file or a folder in the data directory", h.Name)
+	}
+
+	switch {
+	case h.Typeflag == tar.TypeDir:
+		return os.MkdirAll(filepath.Join(folder, h.Name), 0o750)
+	case base == "":
+		return write(filepath.Join(folder, h.Name), 0, h.Size, data)
+	default:
+		return patch(folder, base, h, data)
+	}
+}
+
+// patch applies a member of an increment, named PATH@OFFSET. It moves the file from base to folder, and writes the
+// member's data at the offset.
 func patch(folder, base string, h *tar.Header, data io.Reader) error {
 	at := strings.LastIndex(h.Name, "@")
 	offset, err := strconv.ParseUint(h.Name[at+1:], 10, 63)
@@ -50,8 +61,12 @@ func patch(folder, base string, h *tar.Header, data io.Reader) error {
 		return fmt.Errorf("the archive has %q: expected PATH@OFFSET", h.Name)
 	}
 
-	path := filepath.Join(folder, h.Name[:at])
-	if err := os.Rename(filepath.Join(base, h.Name[:at]), path); err != nil && !errors.Is(err, fs.ErrNotExist) { // new, or moved already
+	name := h.Name[:at]
+	path := filepath.Join(folder, name)
+
+	// base lacks the file if the file is new, or if an earlier member has moved it.
+	err = os.Rename(filepath.Join(base, name), path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 

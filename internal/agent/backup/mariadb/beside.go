@@ -14,6 +14,8 @@ func (t *Transfer) Keep(ctx context.Context, l *Load) error {
 	if err := t.Live.dropKeys(ctx, l.New); err != nil {
 		return err
 	}
+
+	// Recover drops the staging database of every load that is still in the journal.
 	t.Loads = slices.DeleteFunc(t.Loads, func(other *Load) bool { return other == l })
 	return archive.SaveRecord(t.Journal, t)
 }
@@ -33,7 +35,11 @@ func (t *Transfer) Count(ctx context.Context, l *Load) (*Rows, error) {
 		return nil, err
 	}
 
-	for _, table := range slices.DeleteFunc(live, func(t Table) bool { return !t.stored() }) {
+	for _, table := range live {
+		if !table.stored() {
+			continue
+		}
+
 		_, source, err := t.Live.columns(ctx, table)
 		if err != nil {
 			return nil, err

@@ -13,7 +13,8 @@ import (
 // checkServer returns an error if the live server's settings would alter or reject a table or stored function of the
 // database being restored (l).
 func (t *Transfer) checkServer(ctx context.Context, from *Conn, l *Load) error {
-	r, err := t.Live.row(ctx, "SELECT @@lower_case_table_names lower, @@log_bin AND NOT @@log_bin_trust_function_creators wary")
+	r, err := t.Live.row(ctx, "SELECT @@lower_case_table_names lower, "+
+		"@@log_bin AND NOT @@log_bin_trust_function_creators wary")
 	if err != nil {
 		return err
 	}
@@ -24,7 +25,9 @@ func (t *Transfer) checkServer(ctx context.Context, from *Conn, l *Load) error {
 		}
 	}
 
-	if r["wary"] == "0" || l.Table != "" || t.Beside {
+	acceptsAnyFunction := r["wary"] == "0"
+	restoresFunctions := l.Table == "" && !t.Beside
+	if acceptsAnyFunction || !restoresFunctions {
 		return nil
 	}
 
@@ -41,7 +44,8 @@ func (t *Transfer) checkServer(ctx context.Context, from *Conn, l *Load) error {
 // checkRoom returns an error if a restore that refills the tables in place (Refilled) would run out
 // of space half-way. The rows need room in the new tables, in the binary log and in its cache.
 func (l *Load) checkRoom(ctx context.Context, from, c *Conn) error {
-	r, err := c.row(ctx, "SELECT @@datadir data, LEAST(@@max_binlog_cache_size, @@max_binlog_stmt_cache_size, 1<<62) cache")
+	r, err := c.row(ctx, "SELECT @@datadir data, "+
+		"LEAST(@@max_binlog_cache_size, @@max_binlog_stmt_cache_size, 1<<62) cache")
 	if err != nil {
 		return err
 	}
@@ -52,7 +56,8 @@ func (l *Load) checkRoom(ctx context.Context, from, c *Conn) error {
 		if err != nil {
 			return fmt.Errorf("measure table %q: %w", t, err)
 		}
-		total = total + size
+
+		total += size
 		largest = max(largest, size)
 	}
 

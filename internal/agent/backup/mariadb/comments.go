@@ -22,10 +22,14 @@ const maxTableMap = 1024
 func joinComments(to io.Writer, from io.Reader) error {
 	r := bufio.NewReaderSize(from, 64<<10)
 	w := bufio.NewWriterSize(to, 64<<10)
-	for lineStart := true; ; {
-		if head, _ := r.Peek(maxTableMap); lineStart && bytes.HasPrefix(head, []byte("#")) { // ReadSlice meets the error again
+
+	lineStart := true
+	for {
+		// Errors can be ignored in this step, because the ReadSlice or Write below meets them again.
+		head, _ := r.Peek(maxTableMap)
+		if lineStart && bytes.HasPrefix(head, []byte("#")) {
 			if comment := brokenComment(head); comment != nil {
-				_, _ = w.Write(bytes.ReplaceAll(comment, []byte("\n"), []byte(" "))) // the next Write returns the error
+				_, _ = w.Write(bytes.ReplaceAll(comment, []byte("\n"), []byte(" ")))
 				_, _ = r.Discard(len(comment))
 			}
 		}
@@ -35,6 +39,7 @@ func joinComments(to io.Writer, from io.Reader) error {
 			return err
 		}
 
+		// A line that is longer than the buffer comes in pieces, with ErrBufferFull.
 		lineStart = err == nil
 
 		switch {
@@ -49,8 +54,11 @@ func joinComments(to io.Writer, from io.Reader) error {
 // brokenComment returns the table map comment at the start of head, if a line break in a quoted name splits it.
 // Otherwise it returns nil.
 func brokenComment(head []byte) []byte {
-	if line, _, _ := bytes.Cut(head, []byte("\n")); bytes.Count(line, []byte("`"))%2 == 0 {
+	line, _, _ := bytes.Cut(head, []byte("\n"))
+	endsInsideName := bytes.Count(line, []byte("`"))%2 != 0
+	if !endsInsideName {
 		return nil
 	}
+
 	return tableMap.Find(head)
 }

@@ -16,6 +16,9 @@ import (
 // batch is the approximate size of one INSERT, in bytes. Small transactions keep the replication lag low.
 const batch = 512 << 10
 
+// maxInlineValue is the longest value, in bytes, that stays inside the INSERT of an oversized row.
+const maxInlineValue = 64
+
 // A copier sends rows to a table in statements that fit the server's max_allowed_packet.
 type copier struct {
 	to      *Conn
@@ -24,8 +27,8 @@ type copier struct {
 	packet  int // max_allowed_packet
 	count   tool.Counter
 
-	rows []string
-	size int
+	rows []string // the rows of the next INSERT
+	size int      // their size in bytes
 }
 
 // insertInto returns "INSERT INTO name (columns) " for the table with t's name in the session's
@@ -65,7 +68,9 @@ func copyRows(ctx context.Context, from, to *Conn, t Table, count tool.Counter) 
 
 	insert, _ := insertInto(t, columns)
 	c := copier{to: to, insert: insert + "VALUES ", columns: columns, packet: int(limit.Int("packet")), count: count}
-	err = from.conn.EachRaw(ctx, "SELECT "+strings.Join(reads, ",")+" FROM "+source, func(_ []string, values []sql.RawBytes) error {
+
+	query := "SELECT " + strings.Join(reads, ",") + " FROM " + source
+	err = from.conn.EachRaw(ctx, query, func(_ []string, values []sql.RawBytes) error {
 		return c.add(ctx, values)
 	})
 	if err != nil {
@@ -75,6 +80,7 @@ func copyRows(ctx context.Context, from, to *Conn, t Table, count tool.Counter) 
 	return c.flush(ctx)
 }
 
+// add queues a row. If the row does not fit into the current batch, add sends the batch first.
 func (c *copier) add(ctx context.Context, values []sql.RawBytes) (err error) {
 	texts := make([]string, len(values))
 	size := 0
@@ -89,18 +95,23 @@ func (c *copier) add(ctx context.Context, values []sql.RawBytes) (err error) {
 		}
 	}
 
-	if size > c.packet/2 { // the next row flushes this one before it sets the variables again
+	// An oversized row sends its long values in variables. It also fills the batch, so the next row flushes the batch
+	// before the variables are set again.
+	if size > c.packet/2 {
 		for i, v := range values {
-			if c.columns[i].form == asBytes && len(v) > 64 {
-				if texts[i], err = c.sendAhead(ctx, i, v); err != nil {
-					return err
-				}
+			if c.columns[i].form != asBytes || len(v) <= maxInlineValue {
+				continue
+			}
+
+			texts[i], err = c.sendAhead(ctx, i, v)
+			if err != nil {
+				return err
 			}
 		}
 	}
 
 	c.rows = append(c.rows, "("+strings.Join(texts, ",")+")")
-	c.size = c.size + size
+	c.size += size
 	return nil
 }
 
@@ -114,8 +125,11 @@ func (c *copier) sendAhead(ctx context.Context, column int, value []byte) (strin
 
 	variable := fmt.Sprint("@value", column)
 	start := "_binary''"
-	for piece := range slices.Chunk(value, c.packet/3) { // escapes can double it
-		if err := c.to.exec(ctx, "SET "+variable+"=CONCAT("+start+", _binary"+sqlconn.QuoteString(string(piece))+")"); err != nil {
+
+	// Escapes can double the size of a piece.
+	for piece := range slices.Chunk(value, c.packet/3) {
+		literal := "_binary" + sqlconn.QuoteString(string(piece))
+		if err := c.to.exec(ctx, "SET "+variable+"=CONCAT("+start+", "+literal+")"); err != nil {
 			return "", err
 		}
 		start = variable
@@ -124,6 +138,7 @@ func (c *copier) sendAhead(ctx context.Context, column int, value []byte) (strin
 	return variable, nil
 }
 
+// flush sends the queued rows in one INSERT.
 func (c *copier) flush(ctx context.Context) error {
 	if len(c.rows) == 0 {
 		return nil
@@ -131,6 +146,7 @@ func (c *copier) flush(ctx context.Context) error {
 
 	err := c.to.exec(ctx, c.insert+strings.Join(c.rows, ","))
 	c.count(int64(len(c.rows)))
+
 	c.rows = c.rows[:0]
 	c.size = 0
 

@@ -84,23 +84,28 @@ func damaged(err error) bool {
 	// Errors of the engines, then: file not found, engine's error, bad .frm, bad index, crashed
 	// (twice), index corrupt, tablespace missing, tablespace discarded, table corrupt, not in the
 	// engine.
-	return sqlconn.IsError(err, 29, 126, 127, 130, 144, 145, 1017, 1030, 1033, 1034, 1194, 1195, 1712, 1812, 1814, 1877, 1932)
+	return sqlconn.IsError(err,
+		29, 126, 127, 130, 144, 145, 1017, 1030, 1033, 1034, 1194, 1195, 1712, 1812, 1814, 1877, 1932)
 }
 
 // Forget drops the remains of the tables that a backup excluded as damaged. InnoDB would refuse their names otherwise.
 func (s *Scratch) Forget(ctx context.Context, noted []Table) error {
 	for _, t := range noted {
-		if t.Excluded {
-			if err := s.exec(ctx, "SET foreign_key_checks=0", "DROP TABLE IF EXISTS "+t.quoted(), "SET foreign_key_checks=1"); err != nil {
-				return fmt.Errorf("drop the rest of table %q: %w", t, err)
-			}
+		if !t.Excluded {
+			continue
+		}
+
+		err := s.exec(ctx, "SET foreign_key_checks=0", "DROP TABLE IF EXISTS "+t.quoted(), "SET foreign_key_checks=1")
+		if err != nil {
+			return fmt.Errorf("drop the rest of table %q: %w", t, err)
 		}
 	}
 
 	return nil
 }
 
-// setAside finds the live tables that the server can't open, and so can't rename. It copies their files into a folder.
+// setAside finds the live tables that the server can't open, and so can't rename. It copies their files into a
+// folder, and lists the tables in l.Damaged.
 func (l *Load) setAside(ctx context.Context, c *Conn, tables []Table, folder string) error {
 	info, err := c.Info(ctx)
 	if err != nil {
@@ -108,14 +113,15 @@ func (l *Load) setAside(ctx context.Context, c *Conn, tables []Table, folder str
 	}
 
 	for _, t := range tables {
-		if _, err := c.row(ctx, "SHOW CREATE TABLE "+t.quoted()); !damaged(err) {
-			continue // the switch meets any other error again
+		_, err := c.row(ctx, "SHOW CREATE TABLE "+t.quoted())
+		if !damaged(err) {
+			// The switch will meet any other error again.
+			continue
 		}
 
-		if c.sql.fileOf == "''" &&
-			strings.ContainsFunc(t.String(), func(r rune) bool {
-				return r > unicode.MaxASCII && !unicode.Is(unicode.Han, r)
-			}) {
+		serverNamesFiles := c.sql.fileOf != "''"
+		hardToEncode := func(r rune) bool { return r > unicode.MaxASCII && !unicode.Is(unicode.Han, r) }
+		if !serverNamesFiles && strings.ContainsFunc(t.String(), hardToEncode) {
 			return fmt.Errorf("table %q is damaged, and Drover can't name its files: copy them if you need them, and drop the table", t)
 		}
 
@@ -129,6 +135,7 @@ func (l *Load) setAside(ctx context.Context, c *Conn, tables []Table, folder str
 	return nil
 }
 
+// copyFiles copies a table's files from the data directory into folder. table is named as in DamageError.File.
 func copyFiles(data, folder, table string) error {
 	database, name := filepath.Split(table)
 	entries, err := os.ReadDir(filepath.Join(data, database))
@@ -141,10 +148,16 @@ func copyFiles(data, folder, table string) error {
 	}
 
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), name+".") || strings.HasPrefix(e.Name(), name+"#") {
-			if err := copyFile(filepath.Join(data, database, e.Name()), filepath.Join(folder, database, e.Name()), true); err != nil {
-				return err
-			}
+		// The file of a partition has a # after the table's name.
+		belongsToTable := strings.HasPrefix(e.Name(), name+".") || strings.HasPrefix(e.Name(), name+"#")
+		if !belongsToTable {
+			continue
+		}
+
+		from := filepath.Join(data, database, e.Name())
+		to := filepath.Join(folder, database, e.Name())
+		if err := copyFile(from, to, true); err != nil {
+			return err
 		}
 	}
 
@@ -177,18 +190,15 @@ func copyFile(from, to string, durable bool) error {
 // meant for the replicas, which keep their own copy of the table.
 func (l *Load) replaceDamaged(ctx context.Context, c *Conn) (before, after []statement, err error) {
 	for _, t := range l.Damaged {
-		keys, err := c.rows(ctx, "SELECT SUBSTRING(id, LOCATE('/', id)+1) name FROM "+c.sql.damagedKeys+" WHERE BINARY for_name="+
-			sqlconn.QuoteString(t.file))
+		keys, err := c.rows(ctx, "SELECT SUBSTRING(id, LOCATE('/', id)+1) name FROM "+c.sql.damagedKeys+
+			" WHERE BINARY for_name="+sqlconn.QuoteString(t.file))
 		if err != nil {
 			return nil, nil, err
 		}
 
 		for _, r := range keys {
-			after = append(after, foreignKey{
-				name:     r["name"],
-				child:    Table{Database: l.Old, Name: t.Name},
-				ifExists: c.sql.ifExists,
-			}.drop())
+			key := foreignKey{name: r["name"], child: Table{Database: l.Old, Name: t.Name}, ifExists: c.sql.ifExists}
+			after = append(after, key.drop())
 		}
 
 		// With a bad .frm, the first DROP removes only that file.

@@ -18,8 +18,8 @@ import (
 )
 
 // Unpack unpacks the archive of a server with the version v into the new folder increment. For a
-// full backup, that is data. For any other, it is a folder beside data, which has the prepared
-// base. Call Prepare next.
+// full backup, increment equals data. For any other backup, increment is a folder beside data, and
+// data has the prepared base. Call Prepare next.
 func Unpack(ctx context.Context, v flavor.Version, r io.Reader, data, increment string) error {
 	return dialectOf(v).unpack(ctx, r, data, increment)
 }
@@ -31,12 +31,11 @@ func (mariaDialect) unpack(ctx context.Context, r io.Reader, _, folder string) e
 
 	cmd := tool.Command(ctx, "mbstream", "--extract", "--directory="+folder)
 	cmd.Stdin = r
-
 	if err := cmd.Run(); err != nil {
 		return err
 	}
 
-	// An .isl file points to a table outside the data directory: to the live one.
+	// An .isl file points to a table outside the data directory, and so to the live server's file.
 	links, err := fs.Glob(os.DirFS(folder), "*/*.isl")
 	for _, link := range links {
 		err = errors.Join(err, os.Remove(filepath.Join(folder, link)))
@@ -55,7 +54,8 @@ func Prepare(ctx context.Context, v flavor.Version, data, increment string) erro
 }
 
 func (mariaDialect) prepare(ctx context.Context, data, increment string) error {
-	cmd := tool.Command(ctx, "mariadb-backup", "--defaults-file="+filepath.Join(data, backupOptions), "--prepare", openFiles(), "--target-dir="+data)
+	cmd := tool.Command(ctx, "mariadb-backup",
+		"--defaults-file="+filepath.Join(data, backupOptions), "--prepare", openFiles(), "--target-dir="+data)
 	if increment == data {
 		return completed(cmd)
 	}
@@ -81,7 +81,8 @@ func CheckUnused(data string) error {
 		}
 
 		lock := unix.Flock_t{Type: unix.F_WRLCK}
-		if err := errors.Join(unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock), f.Close()); err != nil {
+		lockErr := unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock)
+		if err := errors.Join(lockErr, f.Close()); err != nil {
 			return err
 		}
 
@@ -94,18 +95,20 @@ func CheckUnused(data string) error {
 	return nil
 }
 
-// FlavorIn returns the flavor of the server whose files are in a data directory, or "" if that does not show.
+// FlavorIn returns the flavor of the server whose files are in a data directory, or "" if the flavor is unknown.
 func FlavorIn(data string) flavor.Flavor {
-	for name, f := range map[string]flavor.Flavor{"mysql.ibd": flavor.MySQL, "mysql/global_priv.frm": flavor.MariaDB} {
+	typicalFiles := map[string]flavor.Flavor{"mysql.ibd": flavor.MySQL, "mysql/global_priv.frm": flavor.MariaDB}
+	for name, f := range typicalFiles {
 		if _, err := os.Stat(filepath.Join(data, name)); err == nil {
 			return f
 		}
 	}
+
 	return ""
 }
 
 // KeepOwnFiles copies what belongs to the machine from an old data directory of MySQL to a restored
-// one: the settings of SET PERSIST, and the keys and certificates that clients may know.
+// directory: the settings of SET PERSIST, and the keys and certificates that clients may know.
 func KeepOwnFiles(data, replaced string) error {
 	if FlavorIn(replaced) != flavor.MySQL {
 		return nil
@@ -114,20 +117,26 @@ func KeepOwnFiles(data, replaced string) error {
 	entries, err := os.ReadDir(replaced)
 	for _, e := range entries {
 		name := e.Name()
-		if e.Type().IsRegular() && (name == "mysqld-auto.cnf" || filepath.Ext(name) == ".pem") {
-			to := filepath.Join(data, name)
-			err = errors.Join(err, copyFile(filepath.Join(replaced, name), to, true), os.Chmod(to, 0o600))
+		belongsToMachine := name == "mysqld-auto.cnf" || filepath.Ext(name) == ".pem"
+		if !e.Type().IsRegular() || !belongsToMachine {
+			continue
 		}
+
+		to := filepath.Join(data, name)
+		copyErr := copyFile(filepath.Join(replaced, name), to, true)
+		chmodErr := os.Chmod(to, 0o600)
+		err = errors.Join(err, copyErr, chmodErr)
 	}
 
 	return err
 }
 
 // HandOver sets the owner of all files in a restored data directory (data). It takes the owner from
-// the subfolder mysql of the old data directory (replaced). If that does not exist and we are root,
+// the subfolder mysql of the old data directory (replaced). If the subfolder does not exist and we are root,
 // the owner is the user mysql.
 func HandOver(data, replaced string) error {
-	uid, gid := -1, -1
+	uid, gid := -1, -1 // Lchown leaves an ID of -1 unchanged.
+
 	var stat unix.Stat_t
 	if unix.Stat(filepath.Join(replaced, "mysql"), &stat) == nil {
 		uid, gid = int(stat.Uid), int(stat.Gid)

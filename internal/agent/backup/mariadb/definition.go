@@ -20,7 +20,8 @@ func (l *Load) definition(ctx context.Context, from *Conn, t Table) (string, err
 		return "", err
 	}
 
-	columns, err := from.rows(ctx, tabledef.Columns+" WHERE table_schema="+sqlconn.QuoteString(t.Database)+" AND table_name="+sqlconn.QuoteString(t.Name))
+	columns, err := from.rows(ctx, tabledef.Columns+
+		" WHERE table_schema="+sqlconn.QuoteString(t.Database)+" AND table_name="+sqlconn.QuoteString(t.Name))
 	if err != nil {
 		return "", err
 	}
@@ -28,12 +29,20 @@ func (l *Load) definition(ctx context.Context, from *Conn, t Table) (string, err
 	exact := tabledef.Table{Database: t.Database, Name: t.Name, Query: from.rows}
 	create := tabledef.Fillable(shown["create table"])
 	for _, r := range columns {
-		if value := r["value"]; strings.Contains(value, "nextval(`") {
+		value := r["value"]
+		if strings.Contains(value, "nextval(`") {
+			// The definition may name the sequence with or without its database.
 			local := strings.ReplaceAll(value, "nextval("+sqlconn.QuoteName(t.Database)+".", "nextval(")
-			create = strings.Replace(strings.Replace(create, " DEFAULT "+value, "", 1), " DEFAULT "+local, "", 1)
+			create = strings.Replace(create, " DEFAULT "+value, "", 1)
+			create = strings.Replace(create, " DEFAULT "+local, "", 1)
+
 			l.defaults = append(l.defaults, plain("ALTER TABLE %s ALTER %s SET DEFAULT %s",
 				sqlconn.QuoteName(t.Name), sqlconn.QuoteName(r["name"]), local))
-		} else if create, err = exact.Correct(ctx, r, create); err != nil {
+			continue
+		}
+
+		create, err = exact.Correct(ctx, r, create)
+		if err != nil {
 			return "", fmt.Errorf("read the definition of column %q: %w", r["name"], err)
 		}
 	}
@@ -44,7 +53,12 @@ func (l *Load) definition(ctx context.Context, from *Conn, t Table) (string, err
 // create creates the table l.Tables[i]. A table that is too wide for the server's default row
 // format gets DYNAMIC, which it must have had when it was made.
 func (l *Load) create(ctx context.Context, c *Conn, i int) error {
-	const keyTooLong, rowTooLarge, indexTooLarge = 1071, 1118, 1709
+	const (
+		keyTooLong    = 1071
+		rowTooLarge   = 1118
+		indexTooLarge = 1709
+	)
+
 	err := c.exec(ctx, c.sql.lenient+"CREATE "+l.creates[i])
 	if !sqlconn.IsError(err, keyTooLong, rowTooLarge, indexTooLarge) {
 		return err
@@ -65,5 +79,6 @@ func (c *Conn) showCreate(ctx context.Context, t Table) (sqlconn.Row, error) {
 	}
 
 	r, err := c.row(ctx, "SHOW CREATE TABLE "+t.quoted())
-	return r, errors.Join(err, c.exec(ctx, c.sql.session))
+	resetErr := c.exec(ctx, c.sql.session)
+	return r, errors.Join(err, resetErr)
 }

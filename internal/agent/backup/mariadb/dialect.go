@@ -29,8 +29,10 @@ type dialect interface {
 	// planRefill plans a restore that refills the tables in place. It sets l.Fill and l.Close, and
 	// returns further clauses for the RENAME TABLE that takes the live tables away. live and
 	// objects are the tables, triggers, routines, views and events to replace.
-	planRefill(ctx context.Context, c *Conn, l *Load, live []Table, objects []object, keys []foreignKey) (renames []string, err error)
-	// run runs a script, and returns the errors of its part after as problem.
+	planRefill(
+		ctx context.Context, c *Conn, l *Load, live []Table, objects []object, keys []foreignKey,
+	) (renames []string, err error)
+	// run runs a script, and returns the errors of s.after as problem.
 	run(ctx context.Context, c *Conn, s script) (problem string, err error)
 	// runSwitch runs the script of a switch so that it reaches its end even if this process is killed.
 	runSwitch(ctx context.Context, t *Transfer, l *Load, s script) (problem string, err error)
@@ -85,10 +87,10 @@ type launch struct {
 	leave   []string // removes the account's traces before a shutdown
 }
 
-// A script is the statements of a switch, or of the clean-up after one.
+// A script is the statements of a switch, or of the clean-up after a switch.
 type script struct {
-	stages []stage     // the first that fails ends the script
-	after  []statement // one that fails does not stop the others
+	stages []stage     // the first stage that fails ends the script
+	after  []statement // a statement that fails does not stop the others
 	last   []statement // only if nothing has failed
 }
 

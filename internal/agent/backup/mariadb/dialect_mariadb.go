@@ -48,19 +48,28 @@ func (mariaDialect) phrases() phrases {
 }
 
 func (mariaDialect) scratch(_ context.Context, data, work string, l Layout) (launch, error) {
-	encryption, err := encryptionOptions(data) // for a file: they may hold the keys' password
+	// These options may hold the keys' password, so they go into a file and not on the command line.
+	encryption, err := encryptionOptions(data)
 	if err != nil {
 		return launch{}, err
 	}
 
 	file := filepath.Join(work, "scratch.cnf")
+	if err := os.WriteFile(file, encryption, 0o600); err != nil {
+		return launch{}, err
+	}
+
 	return launch{
 		command: func(ctx context.Context, arguments ...string) *tool.Cmd {
 			return tool.Command(ctx, "mariadbd", arguments...)
 		},
 		first: []string{
-			"--defaults-file=" + file, "--innodb-log-file-size=16M", "--aria-pagecache-buffer-size=16M", fmt.Sprint("--innodb-undo-tablespaces=", l.Undo),
-			"--system-versioning-alter-history=KEEP", "--loose-skip-ssl",
+			"--defaults-file=" + file,
+			"--innodb-log-file-size=16M",
+			"--aria-pagecache-buffer-size=16M",
+			fmt.Sprint("--innodb-undo-tablespaces=", l.Undo),
+			"--system-versioning-alter-history=KEEP",
+			"--loose-skip-ssl",
 		},
 		last: []string{"--skip-slave-start"},
 		// The account exists in the server's memory only, so restored data has no trace of it.
@@ -68,7 +77,7 @@ func (mariaDialect) scratch(_ context.Context, data, work string, l Layout) (lau
 GRANT ALL ON *.* TO drover_scratch@localhost WITH GRANT OPTION;
 DELETE FROM mysql.global_priv WHERE User='drover_scratch';
 `,
-	}, os.WriteFile(file, encryption, 0o600)
+	}, nil
 }
 
 func (mariaDialect) client(ctx context.Context, socket, user, password string) *tool.Cmd {
@@ -79,7 +88,8 @@ func (mariaDialect) client(ctx context.Context, socket, user, password string) *
 }
 
 func (mariaDialect) logReader(ctx context.Context, arguments ...string) *tool.Cmd {
-	return tool.Command(ctx, "mariadb-binlog", append([]string{"--no-defaults", "--loose-skip-gtid-strict-mode"}, arguments...)...)
+	arguments = append([]string{"--no-defaults", "--loose-skip-gtid-strict-mode"}, arguments...)
+	return tool.Command(ctx, "mariadb-binlog", arguments...)
 }
 
 // runSwitch needs nothing special: the server finishes a compound statement without the client.
@@ -90,7 +100,9 @@ func (d mariaDialect) runSwitch(ctx context.Context, t *Transfer, _ *Load, s scr
 func (mariaDialect) run(ctx context.Context, c *Conn, s script) (problem string, err error) {
 	text := "BEGIN NOT ATOMIC "
 	for _, stage := range s.stages {
-		text += "BEGIN DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN " + carryOn(stage.undo) + " RESIGNAL; END; " + block(stage.do) + " END; "
+		// At the first error the handler undoes the stage, and RESIGNAL then ends the whole script.
+		handler := "DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN " + carryOn(stage.undo) + " RESIGNAL; END; "
+		text += "BEGIN " + handler + block(stage.do) + " END; "
 	}
 
 	text += carryOn(s.after)
@@ -110,7 +122,7 @@ func (mariaDialect) run(ctx context.Context, c *Conn, s script) (problem string,
 func block(statements []statement) string {
 	var b strings.Builder
 	for _, s := range statements {
-		// As bytes, or the server would first convert the text to the connection's character set.
+		// The text is sent as bytes, or the server would first convert it to the connection's character set.
 		fmt.Fprintf(&b, "%s; EXECUTE IMMEDIATE X'%x'; ", s.set(), s.Text)
 	}
 	return b.String()

@@ -29,28 +29,34 @@ type schedule struct {
 }
 
 func (c *Conn) schedule(ctx context.Context) (s schedule, err error) {
+	// Only a site that `drover mariadb` manages has the table, so an error from the server is expected.
 	r, err := c.row(ctx, "SELECT value FROM drover.notes WHERE name='events'")
-	if err != nil && !sqlconn.IsServerError(err) { // only a site that drover mariadb manages has the table
+	if err != nil && !sqlconn.IsServerError(err) {
 		return s, err
 	}
-	_ = json.Unmarshal([]byte(r["value"]), &s) // a missing or damaged note lists nothing
+
+	// A missing or damaged note lists no events.
+	_ = json.Unmarshal([]byte(r["value"]), &s)
 	return s, nil
 }
 
 // eventStatus returns the status of a database's events by name.
 func (c *Conn) eventStatus(ctx context.Context, database string) (map[string]string, error) {
-	rows, err := c.rows(ctx, "SELECT event_name name, status FROM information_schema.events WHERE BINARY event_schema="+sqlconn.QuoteString(database))
+	rows, err := c.rows(ctx, "SELECT event_name name, status FROM information_schema.events"+
+		" WHERE BINARY event_schema="+sqlconn.QuoteString(database))
+
 	all := map[string]string{}
 	for _, r := range rows {
 		all[r["name"]] = r["status"]
 	}
+
 	return all, err
 }
 
 // unparkEvents restores the status that the events in a replica's backup had on the primary. It reads that status from
 // the backup's table drover.notes. An event that is not listed there keeps its status on the live server.
 func (l *Load) unparkEvents(ctx context.Context, from, live *Conn) error {
-	if !slices.ContainsFunc(l.objects, func(o object) bool { return o.kind == "EVENT" }) {
+	if !slices.ContainsFunc(l.objects, func(o object) bool { return o.kind == kindEvent }) {
 		return nil
 	}
 
@@ -70,21 +76,28 @@ func (l *Load) unparkEvents(ctx context.Context, from, live *Conn) error {
 	}
 
 	for i, o := range l.objects {
-		if o.kind != "EVENT" || !strings.HasSuffix(then[o.name], eventParked) {
+		if o.kind != kindEvent || !strings.HasSuffix(then[o.name], eventParked) {
 			continue
 		}
 
-		clause := "ENABLE"
-		switch name := sqlconn.QuoteName(l.Database, o.name); {
+		name := sqlconn.QuoteName(l.Database, o.name)
+
+		var clause string
+		switch {
 		case slices.Contains(noted.Enabled, name):
+			clause = "ENABLE"
 		case slices.Contains(noted.Disabled, name), now[o.name] == eventDisabled:
 			clause = "DISABLE"
-		case now[o.name] != eventEnabled:
+		case now[o.name] == eventEnabled:
+			clause = "ENABLE"
+		default:
+			clause = "ENABLE"
 			l.Guessed = append(l.Guessed, o.name)
 		}
 
 		text := string(o.create.Text)
-		l.objects[i].create.Text = archive.Text(strings.Replace(text, parkedClause.FindString(text), " PRESERVE "+clause+" ", 1))
+		text = strings.Replace(text, parkedClause.FindString(text), " PRESERVE "+clause+" ", 1)
+		l.objects[i].create.Text = archive.Text(text)
 	}
 
 	return nil

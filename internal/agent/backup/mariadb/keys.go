@@ -18,10 +18,12 @@ type foreignKey struct {
 	ifExists      string        // of the dialect
 }
 
+// foreignKeys lists the foreign keys of all databases, because a key may lead from one database to another.
 func (c *Conn) foreignKeys(ctx context.Context) (all []foreignKey, err error) {
 	list := func(column string) string {
 		return "GROUP_CONCAT('`', REPLACE(" + column + ", '`', '``'), '`' ORDER BY ordinal_position)"
 	}
+
 	rows, err := c.rows(ctx, `SELECT k.constraint_name name, k.table_schema db, k.table_name child, k.referenced_table_schema parent_db,
 		k.referenced_table_name parent, update_rule, delete_rule, `+list("column_name")+" own, "+list("referenced_column_name")+` theirs
 		FROM information_schema.key_column_usage k JOIN information_schema.referential_constraints r
@@ -36,13 +38,22 @@ func (c *Conn) foreignKeys(ctx context.Context) (all []foreignKey, err error) {
 			}
 		}
 
-		indexes, err := c.rows(ctx, "SELECT index_name, column_name FROM information_schema.statistics WHERE seq_in_index=1 AND non_unique AND table_schema="+
-			sqlconn.QuoteString(r["db"])+" AND table_name="+sqlconn.QuoteString(r["child"]))
+		indexes, err := c.rows(ctx, "SELECT index_name, column_name FROM information_schema.statistics"+
+			" WHERE seq_in_index=1 AND non_unique"+
+			" AND table_schema="+sqlconn.QuoteString(r["db"])+" AND table_name="+sqlconn.QuoteString(r["child"]))
 		if err != nil {
 			return nil, err
 		}
 
-		all = append(all, foreignKey{r["name"], Table{Database: r["db"], Name: r["child"]}, Table{Database: r["parent_db"], Name: r["parent"]}, r["own"], rest, indexes, c.sql.ifExists})
+		all = append(all, foreignKey{
+			name:     r["name"],
+			child:    Table{Database: r["db"], Name: r["child"]},
+			parent:   Table{Database: r["parent_db"], Name: r["parent"]},
+			columns:  r["own"],
+			rest:     rest,
+			indexes:  indexes,
+			ifExists: c.sql.ifExists,
+		})
 	}
 
 	return all, err
@@ -91,18 +102,34 @@ func (k foreignKey) add() statement {
 		k.ifExists, k.child.quoted(), sqlconn.QuoteName(k.name), k.columns, k.parent.quoted(), k.rest)
 }
 
+// isIncoming reports whether k leads from a table that stays to a table that the load replaces.
+func (l *Load) isIncoming(k foreignKey) bool { return !l.covers(k.child) && l.covers(k.parent) }
+
+// isOutgoing reports whether k leads from a table that the load replaces to a table that stays.
+func (l *Load) isOutgoing(k foreignKey) bool { return l.covers(k.child) && !l.covers(k.parent) }
+
 // relink returns the statements that repair the foreign keys between renamed tables and other tables. A key follows its
-// table when that moves to another database.
+// table when the table moves to another database.
 func (l *Load) relink(keys []foreignKey) (all []statement) {
 	for _, k := range keys {
+		inStaging := k.child.Database == l.New && k.parent.Database == l.New
+		parentNotRestored := l.Table != "" && k.parent.Name != l.Table
+
 		switch {
-		case l.covers(k.child) && !l.covers(k.parent): // rows that are kept aside must not hold on to live ones
+		case l.isOutgoing(k):
+			// The replaced rows in l.Old must not block changes to live rows.
 			k.child.Database = l.Old
 			all = append(all, k.drop())
-		case !l.covers(k.child) && l.covers(k.parent):
+
+		case l.isIncoming(k):
+			// The key has followed the replaced table to l.Old, and must refer to the restored table instead.
 			all = slices.Concat(all, k.keepIndexes(), []statement{k.drop(), k.add()})
-		case l.Route == Refilled: // its tables are created in place
-		case k.child.Database == l.New && k.parent.Database == l.New && l.Table != "" && k.parent.Name != l.Table:
+
+		case l.Route == Refilled:
+		// A refill creates its tables in the live database, so their keys are already right.
+
+		case inStaging && parentNotRestored:
+			// The restored table's key names a parent in the staging database, but the parent is a live table.
 			k.child.Database = l.Database
 			k.parent.Database = l.Database
 			all = append(all, k.drop(), k.add())

@@ -13,9 +13,11 @@ import (
 // under LOCK TABLES, so each is created under another name, locked and renamed, all without
 // logging. The replicas get a CREATE TABLE IF NOT EXISTS.
 //
-// It never locks InnoDB's tables together with others. MySQL would log each INSERT as two
+// It never locks InnoDB's tables together with other engines' tables. MySQL would log each INSERT as two
 // transactions with one GTID, and a replica would skip the second, with the rows in it.
-func (mysqlDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Table, objects []object, keys []foreignKey) ([]string, error) {
+func (mysqlDialect) planRefill(
+	ctx context.Context, c *Conn, l *Load, live []Table, objects []object, keys []foreignKey,
+) ([]string, error) {
 	var others, innoDB round
 	var merges []statement
 	for i, t := range l.Tables {
@@ -24,7 +26,8 @@ func (mysqlDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 			r = &others
 		}
 
-		if strings.EqualFold(t.Engine, "MRG_MyISAM") { // it has no rows, and can't be locked before its parts are there
+		if strings.EqualFold(t.Engine, "MRG_MyISAM") {
+			// A MERGE table has no rows, and can't be locked before its parts exist.
 			merges = append(merges, exact("CREATE "+l.creates[i]))
 		} else if err := r.add(ctx, c, l, i); err != nil {
 			return nil, err
@@ -34,14 +37,17 @@ func (mysqlDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 		l.Close = append(l.Close, plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(t.Name)))
 	}
 
-	for _, k := range keys { // the rename links the tables that refer to the new name
+	// The rename links the tables whose foreign keys refer to the new name, so these tables need locks too.
+	for _, k := range keys {
 		lock := k.child.quoted() + " WRITE"
-		if l.covers(k.parent) && !l.covers(k.child) && !slices.Contains(innoDB.locks, lock) {
+		if l.isIncoming(k) && !slices.Contains(innoDB.locks, lock) {
 			innoDB.locks = append(innoDB.locks, lock)
 		}
 	}
 
 	l.Fill = slices.Concat(l.beginFill(live, objects), l.Close, merges, others.statements(), innoDB.statements())
+
+	// InnoDB's round begins by unlocking the other engines' tables.
 	if len(innoDB.names) > 0 {
 		l.released = others.names
 	}
@@ -82,11 +88,18 @@ func (r *round) add(ctx context.Context, c *Conn, l *Load, i int) error {
 	return nil
 }
 
+// statements returns the round's statements. The replicas get only the last two groups, the creates and the inserts.
 func (r *round) statements() []statement {
 	if len(r.names) == 0 {
 		return nil
 	}
-	return slices.Concat([]statement{plain("UNLOCK TABLES"), logging(false)}, r.empties, []statement{
-		plain("LOCK TABLES %s", strings.Join(r.locks, ", ")), plain("RENAME TABLE %s", strings.Join(r.renames, ", ")), logging(true),
-	}, r.creates, r.inserts)
+
+	start := []statement{plain("UNLOCK TABLES"), logging(false)}
+	lockAndRename := []statement{
+		plain("LOCK TABLES %s", strings.Join(r.locks, ", ")),
+		plain("RENAME TABLE %s", strings.Join(r.renames, ", ")),
+		logging(true),
+	}
+
+	return slices.Concat(start, r.empties, lockAndRename, r.creates, r.inserts)
 }

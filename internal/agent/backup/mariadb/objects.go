@@ -11,27 +11,35 @@ import (
 )
 
 // A statement is SQL text with the session settings to run it in. For a trigger, routine, view or
-// event, those are the SQL mode, collation and time zone that it was created in.
+// event, the settings are the SQL mode, collation and time zone that it was created in.
 type statement struct {
 	Settings string       `json:"settings,omitempty"` // for SET
 	Text     archive.Text `json:"text"`
 }
 
+// plain formats a statement that runs with an empty SQL mode.
 func plain(format string, values ...any) statement {
 	return statement{Text: archive.Text(fmt.Sprintf(format, values...))}
 }
 
-// set returns the statement that makes the session's settings those of s.
+// set returns the statement that gives the session the settings of s.
 func (s statement) set() string {
 	return "SET " + cmp.Or(s.Settings, "sql_mode='', collation_connection='utf8mb4_general_ci'")
 }
 
 // exact returns a statement that runs with the same time zone and SQL mode as our own sessions.
 func exact(text string) statement {
-	return statement{exactValues + ", collation_connection='utf8mb4_general_ci'", archive.Text(text)}
+	return statement{Settings: exactValues + ", collation_connection='utf8mb4_general_ci'", Text: archive.Text(text)}
 }
 
-// An object is a trigger, routine, view or event. RENAME TABLE can't take those to another database.
+// The kinds of object that need special handling, as SQL spells them.
+const (
+	kindTrigger = "TRIGGER"
+	kindView    = "VIEW"
+	kindEvent   = "EVENT"
+)
+
+// An object is a trigger, routine, view or event. RENAME TABLE can't take an object to another database.
 type object struct {
 	kind, name string
 	table      string // of a trigger
@@ -47,13 +55,17 @@ func (o object) drop() statement {
 // table is set, it lists only that table's triggers.
 func (c *Conn) objects(ctx context.Context, database, table string) (all []object, err error) {
 	db := sqlconn.QuoteString(database)
-	triggers := "SELECT 'TRIGGER' kind, trigger_name name, event_object_table FROM information_schema.triggers WHERE event_object_schema=" + db
+	triggers := "SELECT 'TRIGGER' kind, trigger_name name, event_object_table FROM information_schema.triggers" +
+		" WHERE event_object_schema=" + db
+
 	queries := []string{triggers + " AND event_object_table=" + sqlconn.QuoteString(table) + " ORDER BY action_order"}
 	if table == "" {
 		queries = []string{
 			triggers + " ORDER BY action_order",
-			"SELECT routine_type kind, routine_name name FROM information_schema.routines WHERE BINARY routine_schema=" + db + " ORDER BY 1, 2",
-			"SELECT 'VIEW' kind, table_name name FROM information_schema.views WHERE table_schema=" + db + " ORDER BY 2",
+			"SELECT routine_type kind, routine_name name FROM information_schema.routines" +
+				" WHERE BINARY routine_schema=" + db + " ORDER BY 1, 2",
+			"SELECT 'VIEW' kind, table_name name FROM information_schema.views" +
+				" WHERE table_schema=" + db + " ORDER BY 2",
 			"SELECT 'EVENT' kind, event_name name FROM information_schema.events WHERE BINARY event_schema=" + db,
 		}
 	}
@@ -74,6 +86,7 @@ func (c *Conn) objects(ctx context.Context, database, table string) (all []objec
 			if err != nil {
 				return nil, err
 			}
+
 			o.table = r["event_object_table"]
 			all = append(all, o)
 		}
@@ -91,39 +104,50 @@ func (c *Conn) objects(ctx context.Context, database, table string) (all []objec
 // another name for the database.
 func (c *Conn) localViews(ctx context.Context, database string, all []object) error {
 	for i, o := range all {
-		if o.kind != "VIEW" {
+		if o.kind != kindView {
 			continue
 		}
 
-		err := c.exec(ctx, "USE "+sqlconn.QuoteName(database))
-		if err == nil {
-			all[i], err = c.object(ctx, database, o.kind, o.name)
+		if err := c.exec(ctx, "USE "+sqlconn.QuoteName(database)); err != nil {
+			return err
 		}
+
+		local, err := c.object(ctx, database, o.kind, o.name)
 		if err != nil {
 			return err
 		}
 
-		all[i].reads = string(o.create.Text)
+		// viewsInOrder needs the first definition, which has the full names.
+		local.reads = string(o.create.Text)
+		all[i] = local
 	}
 
 	return nil
 }
 
+// object reads the definition of one object, with the settings that the object was created in.
 func (c *Conn) object(ctx context.Context, database, kind, name string) (object, error) {
 	r, err := c.row(ctx, "SHOW CREATE "+kind+" "+sqlconn.QuoteName(database, name))
-	if kind == "TRIGGER" && damaged(err) { // SHOW has to open the table
-		r, err = c.row(ctx, "SELECT sql_mode, collation_connection, CONCAT_WS(' ', "+sqlconn.QuoteString("CREATE TRIGGER "+sqlconn.QuoteName(name))+
-			", action_timing, event_manipulation, CONCAT('ON `', REPLACE(event_object_table, '`', '``'), '` FOR EACH ROW'), action_statement) "+
-			"`create trigger` FROM information_schema.triggers WHERE trigger_schema="+sqlconn.QuoteString(database)+" AND trigger_name="+sqlconn.QuoteString(name))
+	if kind == kindTrigger && damaged(err) {
+		// SHOW has to open the trigger's table, so the definition is put together from information_schema instead.
+		head := sqlconn.QuoteString("CREATE TRIGGER " + sqlconn.QuoteName(name))
+		r, err = c.row(ctx, "SELECT sql_mode, collation_connection, "+
+			"CONCAT_WS(' ', "+head+", action_timing, event_manipulation, "+
+			"CONCAT('ON `', REPLACE(event_object_table, '`', '``'), '` FOR EACH ROW'), action_statement) "+
+			"`create trigger` FROM information_schema.triggers "+
+			"WHERE trigger_schema="+sqlconn.QuoteString(database)+" AND trigger_name="+sqlconn.QuoteString(name))
 	}
 
+	// The row has only one of these two columns.
 	text := r["create "+strings.ToLower(kind)] + r["sql original statement"]
-	settings := "sql_mode=" + sqlconn.QuoteString(r["sql_mode"]) + ", collation_connection=" + sqlconn.QuoteString(r["collation_connection"])
+
+	settings := "sql_mode=" + sqlconn.QuoteString(r["sql_mode"]) +
+		", collation_connection=" + sqlconn.QuoteString(r["collation_connection"])
 	if zone := r["time_zone"]; zone != "" {
 		settings += ", time_zone=" + sqlconn.QuoteString(zone)
 	}
 
-	return object{kind: kind, name: name, create: statement{settings, archive.Text(text)}}, err
+	return object{kind: kind, name: name, create: statement{Settings: settings, Text: archive.Text(text)}}, err
 }
 
 // viewsInOrder puts each view after the views that it reads.
@@ -134,13 +158,11 @@ func viewsInOrder(database string, all []object) (sorted []object) {
 		if placed[o] {
 			return
 		}
-
 		placed[o] = true
 
 		for _, other := range all {
-			if o.kind == "VIEW" &&
-				other.kind == "VIEW" &&
-				strings.Contains(o.reads, sqlconn.QuoteName(database, other.name)) {
+			bothViews := o.kind == kindView && other.kind == kindView
+			if bothViews && strings.Contains(o.reads, sqlconn.QuoteName(database, other.name)) {
 				place(other)
 			}
 		}

@@ -12,14 +12,24 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
+// The SQL expressions that take and release the server's restore lock.
+const (
+	getRestoreLock     = "GET_LOCK('drover_restore', 120)"
+	releaseRestoreLock = "RELEASE_LOCK('drover_restore')"
+)
+
 // LockRestores takes the server's restore lock, which lasts as long as this session. It waits up to 120 seconds for the
 // session of an earlier restore to end.
 func (c *Conn) LockRestores(ctx context.Context) error {
-	r, err := c.row(ctx, "SELECT GET_LOCK('drover_restore', 120) got")
-	if err == nil && r["got"] != "1" {
+	r, err := c.row(ctx, "SELECT "+getRestoreLock+" got")
+	if err != nil {
+		return err
+	}
+	if r["got"] != "1" {
 		return fmt.Errorf("another restore is working in this %s: wait until it ends", c.version.Flavor)
 	}
-	return err
+
+	return nil
 }
 
 // Recover cleans up after an interrupted database restore, if its journal file exists. For each
@@ -27,12 +37,15 @@ func (c *Conn) LockRestores(ctx context.Context) error {
 // undoes it otherwise.
 func Recover(ctx context.Context, a Account, journal string) error {
 	var t Transfer
-	if err := archive.LoadRecord(journal, &t); errors.Is(err, fs.ErrNotExist) {
+	err := archive.LoadRecord(journal, &t)
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 
+	// A switch outlives the process that started it. With MySQL, a client program may still be running the switch.
 	lock, err := lockSwitch(ctx, filepath.Dir(journal))
 	if err != nil {
 		return err
@@ -45,6 +58,7 @@ func Recover(ctx context.Context, a Account, journal string) error {
 	}
 	defer c.Close()
 
+	// With MariaDB, the killed restore's session may still be running the switch.
 	if err := c.LockRestores(ctx); err != nil {
 		return err
 	}
@@ -58,20 +72,51 @@ func Recover(ctx context.Context, a Account, journal string) error {
 	return os.Remove(journal)
 }
 
-// recover completes or undoes one switch. problem has the errors of l.After or l.Undo.
-func (l *Load) recover(ctx context.Context, c *Conn) (undone bool, problem string, err error) {
-	count := func(database, name string) string {
-		return "(SELECT COUNT(*) FROM information_schema.tables WHERE table_schema=" + sqlconn.QuoteString(database) + " AND table_name" + name + ")"
-	}
-	unrenamed := count(l.New, " IS NOT NULL")
-	if len(l.Fill) > 0 {
-		unrenamed = count(l.New, "="+sqlconn.QuoteString(waiting))
+// A switchState is how far a switch has got, as the server's tables show.
+type switchState struct {
+	renamed      bool // the RENAME TABLE has run
+	unfilled     bool // the old tables have moved away, and the refill has not ended
+	hasOldTables bool // Load.Old holds replaced tables
+}
+
+// readSwitchState returns the state of the load's switch, or nil if the staging database does not exist.
+func (l *Load) readSwitchState(ctx context.Context, c *Conn) (*switchState, error) {
+	countTables := func(database, nameCondition string) string {
+		return "(SELECT COUNT(*) FROM information_schema.tables WHERE table_schema=" + sqlconn.QuoteString(database) +
+			" AND table_name" + nameCondition + ")"
 	}
 
-	r, err := c.row(ctx, "SELECT "+unrenamed+" unrenamed, "+count(l.New, "="+sqlconn.QuoteString(filling))+" unfilled, "+
-		count(l.Old, "<>"+sqlconn.QuoteString(definitions))+" kept FROM information_schema.schemata WHERE schema_name="+sqlconn.QuoteString(l.New))
-	if r == nil { // the switch came to its end
+	// The rename empties the staging database. In a refill the staged tables stay, and the marker shows the rename.
+	unrenamed := countTables(l.New, " IS NOT NULL")
+	if len(l.Fill) > 0 {
+		unrenamed = countTables(l.New, "="+sqlconn.QuoteString(waiting))
+	}
+
+	unfilled := countTables(l.New, "="+sqlconn.QuoteString(filling))
+	old := countTables(l.Old, "<>"+sqlconn.QuoteString(definitions))
+
+	r, err := c.row(ctx, "SELECT "+unrenamed+" unrenamed, "+unfilled+" unfilled, "+old+" kept"+
+		" FROM information_schema.schemata WHERE schema_name="+sqlconn.QuoteString(l.New))
+	if r == nil {
+		return nil, err
+	}
+
+	return &switchState{
+		renamed:      r.Int("unrenamed") == 0,
+		unfilled:     r.Int("unfilled") > 0,
+		hasOldTables: r.Int("kept") > 0,
+	}, nil
+}
+
+// recover completes or undoes one switch. problem has the errors of l.After or l.Undo.
+func (l *Load) recover(ctx context.Context, c *Conn) (undone bool, problem string, err error) {
+	state, err := l.readSwitchState(ctx, c)
+	if err != nil {
 		return false, "", err
+	}
+	if state == nil {
+		// A switch drops the staging database as its last step, so nothing is left to do.
+		return false, "", nil
 	}
 
 	if err := c.CheckPrimary(ctx); err != nil {
@@ -83,33 +128,50 @@ func (l *Load) recover(ctx context.Context, c *Conn) (undone bool, problem strin
 	}
 
 	s := script{after: l.After}
-	undone = r.Int("unrenamed") > 0
-	if undone {
+	switch {
+	case !state.renamed:
+		undone = true
 		s.after = l.Undo
-	} else if r.Int("unfilled") > 0 {
+
+	case state.unfilled:
+		// A refill can only go forward, because the replicas have dropped their tables.
 		if err := l.reclose(ctx, c); err != nil {
 			return false, "", err
 		}
 		s.stages = l.fill()
 	}
 
-	if len(s.after) > 0 {
-		err = c.exec(ctx, "CREATE DATABASE IF NOT EXISTS "+sqlconn.QuoteName(l.Database), "USE "+sqlconn.QuoteName(l.Database))
-		if err == nil {
-			problem, err = c.dialect.run(ctx, c, s)
-		}
-	}
-
+	problem, err = l.runRecovery(ctx, c, s)
 	if err != nil && s.stages != nil {
 		err = fmt.Errorf("the tables of %q stay closed until the next backup or restore can fill them; the old ones are in %s: %w",
 			l.Database, l.Old, err)
-	}
-	if err == nil && undone && r.Int("kept") == 0 {
-		err = c.exec(ctx, "DROP DATABASE IF EXISTS "+sqlconn.QuoteName(l.Old))
 	}
 	if err != nil {
 		return false, "", err
 	}
 
-	return undone, problem, c.exec(ctx, "DROP DATABASE "+sqlconn.QuoteName(l.New))
+	if undone && !state.hasOldTables {
+		if err := c.exec(ctx, "DROP DATABASE IF EXISTS "+sqlconn.QuoteName(l.Old)); err != nil {
+			return false, "", err
+		}
+	}
+
+	// The staging database goes last. While it exists, the next Recover repeats these steps.
+	err = c.exec(ctx, "DROP DATABASE "+sqlconn.QuoteName(l.New))
+	return undone, problem, err
+}
+
+// runRecovery runs the script that completes or undoes a switch, in the live database.
+func (l *Load) runRecovery(ctx context.Context, c *Conn, s script) (problem string, err error) {
+	if len(s.after) == 0 {
+		// The restore ended before it had planned the switch.
+		return "", nil
+	}
+
+	database := sqlconn.QuoteName(l.Database)
+	if err := c.exec(ctx, "CREATE DATABASE IF NOT EXISTS "+database, "USE "+database); err != nil {
+		return "", err
+	}
+
+	return c.dialect.run(ctx, c, s)
 }

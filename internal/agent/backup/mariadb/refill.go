@@ -31,11 +31,14 @@ func (c *Conn) placeholder(name string) statement {
 }
 
 // chooseEngine finds another engine for placeholders if MySQL has MyISAM disabled. InnoDB comes
-// last, because it refuses a table that does not fit the foreign keys of others.
+// last, because it refuses a table that does not fit the foreign keys of other tables.
 func (c *Conn) chooseEngine(ctx context.Context) error {
 	r, err := c.row(ctx, "SHOW GLOBAL VARIABLES LIKE 'disabled_storage_engines'")
-	for _, c.spareEngine = range []string{"MYISAM", "MEMORY", "INNODB"} {
-		if !strings.Contains(strings.ToUpper(r["value"]), c.spareEngine) {
+	disabled := strings.ToUpper(r["value"])
+
+	for _, engine := range []string{"MYISAM", "MEMORY", "INNODB"} {
+		c.spareEngine = engine
+		if !strings.Contains(disabled, engine) {
 			break
 		}
 	}
@@ -44,7 +47,9 @@ func (c *Conn) chooseEngine(ctx context.Context) error {
 }
 
 // planRefill has dummy tables stand in for the live tables, and replaces them under LOCK TABLES.
-func (mariaDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Table, objects []object, keys []foreignKey) (renames []string, err error) {
+func (mariaDialect) planRefill(
+	ctx context.Context, c *Conn, l *Load, live []Table, objects []object, keys []foreignKey,
+) (renames []string, err error) {
 	var locks []string
 	var creates, inserts, late []statement
 	for i, t := range l.Tables {
@@ -76,17 +81,20 @@ func (mariaDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 		}
 	}
 
-	for _, k := range keys { // an INSERT opens the tables that refer to its own
+	// An INSERT also opens the tables whose foreign keys refer to its table, so these tables need locks too.
+	for _, k := range keys {
 		lock := k.child.quoted() + " READ"
-		if l.covers(k.parent) && !l.covers(k.child) && !slices.Contains(locks, lock) {
+		if l.isIncoming(k) && !slices.Contains(locks, lock) {
 			locks = append(locks, lock)
 		}
 	}
 
 	l.Fill = l.beginFill(live, objects)
 	if len(locks) > 0 {
-		// The replicas get placeholders first, or an old table's foreign keys could clash with a new one's.
-		l.Fill = slices.Concat(l.Fill, []statement{plain("LOCK TABLES %s", strings.Join(locks, ", "))}, l.Close, creates, inserts, late)
+		lockTables := plain("LOCK TABLES %s", strings.Join(locks, ", "))
+
+		// The replicas get placeholders first, or an old table's foreign keys could clash with a new table's.
+		l.Fill = slices.Concat(l.Fill, []statement{lockTables}, l.Close, creates, inserts, late)
 	}
 
 	return renames, nil
@@ -96,7 +104,8 @@ func (mariaDialect) planRefill(ctx context.Context, c *Conn, l *Load, live []Tab
 // the tables that are not in l.Names.
 func (l *Load) beginFill(live []Table, objects []object) []statement {
 	all := []statement{logging(true), plain("SET lock_wait_timeout=3600")}
-	if l.Replaced { // so that dropping it later does not stop a replica
+	if l.Replaced {
+		// The replicas get an empty l.Old, so that dropping the database later does not stop them.
 		all = append(all, plain("CREATE DATABASE IF NOT EXISTS %s", sqlconn.QuoteName(l.Old)))
 	}
 
@@ -117,10 +126,13 @@ func (l *Load) beginFill(live []Table, objects []object) []statement {
 // returns statements that add them back. With such a key an INSERT opens the table twice, but LOCK
 // TABLES has locked it only once.
 func withoutOwnKeys(t Table, create string) (rest string, add []statement) {
-	key := regexp.MustCompile(",\n  (CONSTRAINT `.*` FOREIGN KEY \\(.*\\) REFERENCES " + regexp.QuoteMeta(sqlconn.QuoteName(t.Name)) + " \\(.*\\)[A-Z ]*)")
+	self := regexp.QuoteMeta(sqlconn.QuoteName(t.Name))
+	key := regexp.MustCompile(",\n  (CONSTRAINT `.*` FOREIGN KEY \\(.*\\) REFERENCES " + self + " \\(.*\\)[A-Z ]*)")
+
 	for _, match := range key.FindAllStringSubmatch(create, -1) {
 		add = append(add, exact("ALTER TABLE "+sqlconn.QuoteName(t.Name)+" ADD "+match[1]))
 	}
+
 	return key.ReplaceAllString(create, ""), add
 }
 
@@ -130,16 +142,22 @@ func withoutOwnKeys(t Table, create string) (rest string, add []statement) {
 func (l *Load) filled() []statement {
 	var locked, unlocked []statement
 	for _, o := range l.objects {
-		if o.kind == "TRIGGER" && !slices.Contains(l.released, o.table) {
+		if o.kind == kindTrigger && !slices.Contains(l.released, o.table) {
 			locked = append(locked, o.drop(), o.create)
 		} else {
 			unlocked = append(unlocked, o.drop(), o.create)
 		}
 	}
 
-	return slices.Concat([]statement{logging(true)}, locked, []statement{
-		plain("UNLOCK TABLES"), logging(false), plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(l.New, filling)), logging(true),
-	}, l.defaults, unlocked)
+	// The replicas don't have the marker, so its removal is not logged.
+	endFill := []statement{
+		plain("UNLOCK TABLES"),
+		logging(false),
+		plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(l.New, filling)),
+		logging(true),
+	}
+
+	return slices.Concat([]statement{logging(true)}, locked, endFill, l.defaults, unlocked)
 }
 
 // fill returns the stage that refills the tables in place (l.Fill), or none if the restore renames them instead. On a
@@ -148,13 +166,16 @@ func (l *Load) fill() []stage {
 	if l.Route != Refilled {
 		return nil
 	}
-	return []stage{{l.Fill, slices.Concat([]statement{logging(false)}, l.Close, []statement{plain("UNLOCK TABLES")})}}
+
+	closeTables := slices.Concat([]statement{logging(false)}, l.Close, []statement{plain("UNLOCK TABLES")})
+	return []stage{{do: l.Fill, undo: closeTables}}
 }
 
 // reclose closes half-filled tables, so that a restore can refill them again after the server died. The
 // site may have written to the half-filled tables since, so reclose moves them to a database of their own.
 func (l *Load) reclose(ctx context.Context, c *Conn) error {
 	aside := wire.OldPrefix + stamp()
+
 	var steps []statement
 	for _, name := range l.Names {
 		t := Table{Database: l.Database, Name: name}
@@ -163,26 +184,36 @@ func (l *Load) reclose(ctx context.Context, c *Conn) error {
 			return err
 		}
 
-		if len(columns) > 0 && columns[0].name != sqlconn.QuoteName(placeholderColumn) {
-			triggers, err := c.objects(ctx, l.Database, name)
-			if err != nil {
-				return err
-			}
-
-			for _, o := range triggers {
-				steps = append(steps, o.drop())
-			}
-
-			steps = append(steps, logging(true), plain("CREATE DATABASE IF NOT EXISTS %s", sqlconn.QuoteName(aside)), logging(false),
-				plain("RENAME TABLE %s TO %s", t.quoted(), sqlconn.QuoteName(aside, name)))
+		alreadyClosed := len(columns) == 0 || columns[0].name == sqlconn.QuoteName(placeholderColumn)
+		if alreadyClosed {
+			continue
 		}
+
+		// A table with triggers can't move to another database.
+		triggers, err := c.objects(ctx, l.Database, name)
+		if err != nil {
+			return err
+		}
+		for _, o := range triggers {
+			steps = append(steps, o.drop())
+		}
+
+		steps = append(steps,
+			logging(true),
+			plain("CREATE DATABASE IF NOT EXISTS %s", sqlconn.QuoteName(aside)),
+			logging(false),
+			plain("RENAME TABLE %s TO %s", t.quoted(), sqlconn.QuoteName(aside, name)),
+		)
 	}
+
+	steps = append(steps, logging(false))
+	steps = append(steps, l.Close...)
 
 	if err := c.exec(ctx, "USE "+sqlconn.QuoteName(l.Database)); err != nil {
 		return err
 	}
 
-	if _, err := c.dialect.run(ctx, c, script{stages: []stage{{do: slices.Concat(steps, []statement{logging(false)}, l.Close)}}}); err != nil {
+	if _, err := c.dialect.run(ctx, c, script{stages: []stage{{do: steps}}}); err != nil {
 		return err
 	}
 

@@ -26,11 +26,11 @@ const (
 // Replicas is what the agents have reported about their servers' replication filters.
 type Replicas struct {
 	Plain    []uint32 // the server_id of each replica without a filter
-	Filtered bool     // some replica has one
+	Filtered bool     // some replica has a filter
 }
 
 // route picks how the tables that l restores reach the replicas. A primary can't see its replicas'
-// replication filters, so route assumes that a replica has one unless its agent has reported
+// replication filters, so route assumes that a replica has a filter unless its agent has reported
 // otherwise.
 func (t *Transfer) route(ctx context.Context, l *Load) (Route, error) {
 	r, err := t.Live.row(ctx, "SELECT @@log_bin logs, "+t.Live.sql.everConnected+
@@ -52,7 +52,10 @@ func (t *Transfer) route(ctx context.Context, l *Load) (Route, error) {
 	unknown := slices.ContainsFunc(connected, func(r sqlconn.Row) bool {
 		return !slices.Contains(t.Replicas.Plain, uint32(r.Int("server_id")))
 	})
+
+	// An earlier connection or a replication account is a sign of a replica that may come back.
 	away := r.Int("signs") > 0 && len(connected) == 0 && len(t.Replicas.Plain) == 0
+
 	switch {
 	case !filter.Logs(l.Database):
 		return Unlogged, nil
@@ -69,8 +72,11 @@ func logging(on bool) statement { return plain("SET sql_log_bin=%t", on) }
 // begin prepares a session for restoring tables.
 func (l *Load) begin(ctx context.Context, c *Conn) error { return c.exec(ctx, l.settings(c)...) }
 
-// settings returns the statements of begin. They turn foreign key checks off, so tables may come in any order. They set
-// binlog_format=ROW, so the replicas' own settings can't change the rows.
+// settings returns the statements of setUpSession. They turn foreign key checks off, so tables may come in any order.
+// They set binlog_format=ROW, so the replicas' own settings can't change the rows.
 func (l *Load) settings(c *Conn) []string {
-	return []string{string(logging(l.Route == Renamed).Text), "SET binlog_format=ROW, foreign_key_checks=0, innodb_strict_mode=0, " + c.sql.loading}
+	return []string{
+		string(logging(l.Route == Renamed).Text),
+		"SET binlog_format=ROW, foreign_key_checks=0, innodb_strict_mode=0, " + c.sql.loading,
+	}
 }

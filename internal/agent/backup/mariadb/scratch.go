@@ -36,25 +36,29 @@ type Scratch struct {
 // the GRANTs in a binary log.
 const scratchUser = "drover_scratch"
 
-// StartScratch starts a server on data, which is of a server with the version v. work is a private
-// folder, and options are the user's own for the server. settings is nil for a backup of Drover
-// 0.2.0.
-func StartScratch(ctx context.Context, v flavor.Version, data, work string, l Layout, settings *Settings, options []string) (_ *Scratch, err error) {
+// StartScratch starts a throw-away server on the data directory data, which comes from a server of version v. work is
+// a private folder, and options are the user's options for the server. settings is nil for a backup of Drover 0.2.0.
+func StartScratch(
+	ctx context.Context, v flavor.Version, data, work string, l Layout, settings *Settings, options []string,
+) (_ *Scratch, err error) {
 	s := &Scratch{ended: make(chan struct{})}
 	if settings != nil {
 		s.settings = *settings
 	}
 
-	if s.launch, err = dialectOf(v).scratch(ctx, data, work, l); err != nil {
+	s.launch, err = dialectOf(v).scratch(ctx, data, work, l)
+	if err != nil {
 		return nil, err
 	}
 
 	password := "a1-" + rand.Text()
-	if err := os.WriteFile(filepath.Join(work, "init.sql"), fmt.Appendf(nil, s.launch.account, password), 0o600); err != nil {
+	createAccount := fmt.Appendf(nil, s.launch.account, password)
+	if err := os.WriteFile(filepath.Join(work, "init.sql"), createAccount, 0o600); err != nil {
 		return nil, err
 	}
 
-	if s.work, err = os.Open(work); err != nil {
+	s.work, err = os.Open(work)
+	if err != nil {
 		return nil, err
 	}
 
@@ -64,6 +68,7 @@ func StartScratch(ctx context.Context, v flavor.Version, data, work string, l La
 		s.err = s.runIsolated(ctx, s.arguments(data, l, options))
 	}()
 
+	// Try to connect until the server listens. Give up if the server exits, or answers with an error.
 	for {
 		s.Conn, err = connect(ctx, socketIn(s.work, "scratch"), scratchUser, password)
 		if err == nil {
@@ -97,7 +102,6 @@ func (s *Scratch) runIsolated(ctx context.Context, arguments []string) error {
 
 	cmd := command()
 	cmd.SysProcAttr.Cloneflags = syscall.CLONE_NEWNET
-
 	if err := cmd.Run(); !errors.Is(err, syscall.EPERM) {
 		return err
 	}
@@ -105,30 +109,54 @@ func (s *Scratch) runIsolated(ctx context.Context, arguments []string) error {
 	return command().Run()
 }
 
+// arguments returns the server's command line. A later option overrides an earlier option.
 func (s *Scratch) arguments(data string, l Layout, options []string) []string {
+	// A path with a folder could lead to the live server's files.
 	files := strings.Split(l.DataFiles, ";")
 	for i := range files {
-		files[i] = filepath.Base(files[i]) // never the live server's
+		files[i] = filepath.Base(files[i])
 	}
 
+	defaults := []string{
+		"--innodb-flush-log-at-trx-commit=0",
+		"--innodb-doublewrite=0",
+		"--innodb-buffer-pool-load-at-startup=0",
+		"--key-buffer-size=16M",
+		"--max-allowed-packet=1G",
+		fmt.Sprint("--innodb-page-size=", l.PageSize),
+		"--innodb-data-file-path=" + strings.Join(files, ";"),
+		fmt.Sprint("--lower-case-table-names=", l.LowerCase),
+		// The backed-up server has accepted every statement in its logs, whatever the session had set.
+		"--innodb-strict-mode=OFF",
+	}
+
+	// These options come last, so nothing overrides them.
 	work := s.work.Name()
-	return slices.Concat(s.launch.first, []string{
-		"--innodb-flush-log-at-trx-commit=0", "--innodb-doublewrite=0", "--innodb-buffer-pool-load-at-startup=0", "--key-buffer-size=16M", "--max-allowed-packet=1G",
-		fmt.Sprint("--innodb-page-size=", l.PageSize), "--innodb-data-file-path=" + strings.Join(files, ";"), fmt.Sprint("--lower-case-table-names=", l.LowerCase),
-		"--innodb-strict-mode=OFF", // the server took every statement in its logs, whatever the session had set
-	}, s.settings.Options, options, s.launch.last, []string{ // last, so nothing overrides them
-		"--user=root", "--datadir=" + data, "--socket=" + socketIn(s.work, "scratch"), "--tmpdir=" + work, "--secure-file-priv=" + work,
-		"--pid-file=" + filepath.Join(work, "scratch.pid"), "--init-file=" + filepath.Join(work, "init.sql"),
-		"--skip-networking", "--event-scheduler=OFF", "--skip-log-bin", "--skip-symbolic-links",
-	})
+	isolation := []string{
+		"--user=root",
+		"--datadir=" + data,
+		"--socket=" + socketIn(s.work, "scratch"),
+		"--tmpdir=" + work,
+		"--secure-file-priv=" + work,
+		"--pid-file=" + filepath.Join(work, "scratch.pid"),
+		"--init-file=" + filepath.Join(work, "init.sql"),
+		"--skip-networking",
+		"--event-scheduler=OFF",
+		"--skip-log-bin",
+		"--skip-symbolic-links",
+	}
+
+	return slices.Concat(s.launch.first, defaults, s.settings.Options, options, s.launch.last, isolation)
 }
 
 // Replay applies binary logs to the throw-away server, from an offset in the first log to the end
 // of the last. It reports the transactions to the progress callback count.
 func (s *Scratch) Replay(ctx context.Context, logs []string, offset int64, count tool.Counter) error {
-	if offsets, err := s.zoneOffsets(ctx); err != nil {
+	offsets, err := s.zoneOffsets(ctx)
+	if err != nil {
 		return err
-	} else if s.settings.Offsets != "" && offsets != s.settings.Offsets {
+	}
+	if s.settings.Offsets != "" && offsets != s.settings.Offsets {
 		return fmt.Errorf("the backup's server had another time zone (%s): install tzdata, or set TZ to that zone",
 			cmp.Or(s.settings.Zone, "unnamed"))
 	}
@@ -136,41 +164,47 @@ func (s *Scratch) Replay(ctx context.Context, logs []string, offset int64, count
 	return s.apply(ctx, append([]string{fmt.Sprint("--start-position=", offset)}, logs...), count)
 }
 
-// apply runs what the log reader prints when it gets the arguments.
+// apply runs the log reader with the arguments, and pipes the SQL that it prints into the server.
 func (s *Scratch) apply(ctx context.Context, arguments []string, count tool.Counter) error {
-	read := s.dialect.logReader(ctx, append([]string{"--verify-binlog-checksum", "--local-load=" + s.work.Name()}, arguments...)...)
-	apply := s.dialect.client(ctx, s.socket, s.user, s.password)
-	apply.Args = append(apply.Args, "--local-infile")
+	arguments = append([]string{"--verify-binlog-checksum", "--local-load=" + s.work.Name()}, arguments...)
+	reader := s.dialect.logReader(ctx, arguments...)
 
-	return tool.Pipe(
-		func(w io.Writer) error {
-			return tool.Pipe(
-				func(raw io.Writer) error {
-					read.Stdout = raw
-					return read.Run()
-				},
-				func(raw io.Reader) error { return joinComments(w, raw) })
-		},
-		func(r io.Reader) error {
-			apply.Stdin = io.TeeReader(r, transactions(count))
-			return apply.Run()
-		})
+	client := s.dialect.client(ctx, s.socket, s.user, s.password)
+	client.Args = append(client.Args, "--local-infile")
+
+	readLogs := func(w io.Writer) error {
+		reader.Stdout = w
+		return reader.Run()
+	}
+	writeSQL := func(w io.Writer) error {
+		return tool.Pipe(readLogs, func(raw io.Reader) error { return joinComments(w, raw) })
+	}
+	runSQL := func(r io.Reader) error {
+		client.Stdin = io.TeeReader(r, transactions(count))
+		return client.Run()
+	}
+
+	return tool.Pipe(writeSQL, runSQL)
 }
 
 // transactions is a writer that counts the transactions in the log reader's output, closely enough to show progress.
 type transactions tool.Counter
 
 func (count transactions) Write(p []byte) (int, error) {
-	count(int64(bytes.Count(p, []byte("@@session.gtid_seq_no=")) + bytes.Count(p, []byte("@@SESSION.GTID_NEXT="))))
+	fromMariaDB := bytes.Count(p, []byte("@@session.gtid_seq_no="))
+	fromMySQL := bytes.Count(p, []byte("@@SESSION.GTID_NEXT="))
+	count(int64(fromMariaDB + fromMySQL))
+
 	return len(p), nil
 }
 
-// Shutdown stops the server cleanly, so that another can use its data directory.
+// Shutdown stops the server cleanly, so that another server can use its data directory.
 func (s *Scratch) Shutdown(ctx context.Context) error {
 	if err := s.exec(ctx, s.launch.leave...); err != nil {
 		return err
 	}
 
+	// A lost connection is no error here, because the server is going down.
 	if err := s.exec(ctx, "SHUTDOWN"); sqlconn.IsServerError(err) {
 		return err
 	}
@@ -184,8 +218,10 @@ func (s *Scratch) Shutdown(ctx context.Context) error {
 func (s *Scratch) Close() error {
 	s.kill()
 	<-s.ended
+
 	if s.Conn != nil {
 		s.Conn.Close()
 	}
+
 	return s.work.Close()
 }

@@ -14,7 +14,8 @@ import (
 )
 
 // Switch replaces the live tables with the loaded tables. One RENAME TABLE moves the old tables away and brings in the
-// new tables or their placeholders. It and the steps around it run to their end even if this process is killed.
+// new tables or their placeholders. The rename and the steps around it run to their end
+// even if this process is killed.
 func (t *Transfer) Switch(ctx context.Context, l *Load) error {
 	c := t.Live
 	if err := l.begin(ctx, c); err != nil {
@@ -26,17 +27,23 @@ func (t *Transfer) Switch(ctx context.Context, l *Load) error {
 		return err
 	}
 
+	// Recover needs the planned statements to complete or undo the switch.
 	if err := archive.SaveRecord(t.Journal, t); err != nil {
 		return err
 	}
 
-	err = c.exec(ctx, string(logging(l.Route != Unlogged).Text), "CREATE DATABASE IF NOT EXISTS "+sqlconn.QuoteName(l.Database)+l.options, "USE "+sqlconn.QuoteName(l.Database))
+	database := sqlconn.QuoteName(l.Database)
+	err = c.exec(ctx,
+		string(logging(l.Route != Unlogged).Text),
+		"CREATE DATABASE IF NOT EXISTS "+database+l.options,
+		"USE "+database,
+	)
 	if err != nil {
 		return err
 	}
 
 	s := script{
-		stages: append([]stage{{before, l.Undo}}, l.fill()...),
+		stages: append([]stage{{do: before, undo: l.Undo}}, l.fill()...),
 		after:  l.After,
 		last:   []statement{plain("DROP DATABASE %s", sqlconn.QuoteName(l.New))},
 	}
@@ -53,13 +60,15 @@ func (t *Transfer) Switch(ctx context.Context, l *Load) error {
 }
 
 // plan returns the statements that replace the live tables, up to and including the RENAME TABLE.
-// It sets l.After to the statements that follow the rename, and l.Undo to those that run if the
+// It sets l.After to the statements that follow the rename, and l.Undo to the statements that run if the
 // rename does not happen.
 func (l *Load) plan(ctx context.Context, c *Conn, salvage string) (before []statement, err error) {
-	tables, err1 := l.tablesIn(ctx, c)
-	objects, err2 := l.objectsIn(ctx, c)
-	keys, err3 := c.foreignKeys(ctx)
-	if err := errors.Join(err1, err2, err3, c.chooseEngine(ctx), l.setAside(ctx, c, tables, salvage)); err != nil {
+	tables, tablesErr := l.tablesIn(ctx, c)
+	objects, objectsErr := l.objectsIn(ctx, c)
+	keys, keysErr := c.foreignKeys(ctx)
+	engineErr := c.chooseEngine(ctx)
+	salvageErr := l.setAside(ctx, c, tables, salvage)
+	if err := errors.Join(tablesErr, objectsErr, keysErr, engineErr, salvageErr); err != nil {
 		return nil, err
 	}
 
@@ -68,7 +77,8 @@ func (l *Load) plan(ctx context.Context, c *Conn, salvage string) (before []stat
 		return nil, err
 	}
 
-	if err := c.waitForTables(ctx, slices.DeleteFunc(slices.Clone(tables), func(t Table) bool { return slices.Contains(l.Damaged, t) })); err != nil {
+	intact := slices.DeleteFunc(slices.Clone(tables), func(t Table) bool { return slices.Contains(l.Damaged, t) })
+	if err := c.waitForTables(ctx, intact); err != nil {
 		return nil, err
 	}
 
@@ -79,13 +89,17 @@ func (l *Load) plan(ctx context.Context, c *Conn, salvage string) (before []stat
 		return nil, err
 	}
 
+	// The replicas have the staging database only on the route Renamed, so only that route logs the rename.
 	staging := logging(l.Route == Renamed)
 	before = []statement{staging}
 	if l.Replaced {
 		before = append(before, l.keepAside(objects)...)
 	}
 
+	// The replicas keep their own copies of the damaged tables, so these drops are never logged.
 	before = slices.Concat(before, []statement{logging(false)}, drops, []statement{staging})
+
+	// RENAME TABLE can't take the objects to another database. They are dropped, and come back if the rename fails.
 	l.Undo = []statement{staging}
 	for _, o := range objects {
 		before = append(before, o.drop())
@@ -103,17 +117,23 @@ func (l *Load) plan(ctx context.Context, c *Conn, salvage string) (before []stat
 // renames returns the "a TO b" clauses of the RENAME TABLE that moves the live tables away and
 // brings in the restored tables or their placeholders. live and objects are the tables and the
 // triggers, routines, views and events to replace.
-func (l *Load) renames(ctx context.Context, c *Conn, live []Table, objects []object, keys []foreignKey) (all []string, err error) {
+func (l *Load) renames(
+	ctx context.Context, c *Conn, live []Table, objects []object, keys []foreignKey,
+) (all []string, err error) {
 	for _, t := range live {
 		all = append(all, t.quoted()+" TO "+sqlconn.QuoteName(l.Old, t.Name))
 	}
 
 	if l.Route == Refilled {
-		if err := c.exec(ctx, string(c.placeholder(sqlconn.QuoteName(l.New, waiting)).Text)); err != nil {
+		// The marker is renamed together with the live tables, so its name shows Recover whether the rename has run.
+		marker := sqlconn.QuoteName(l.New, waiting)
+		if err := c.exec(ctx, string(c.placeholder(marker).Text)); err != nil {
 			return nil, err
 		}
+		all = append(all, marker+" TO "+sqlconn.QuoteName(l.New, filling))
+
 		placeholders, err := c.dialect.planRefill(ctx, c, l, live, objects, keys)
-		return slices.Concat(all, []string{sqlconn.QuoteName(l.New, waiting) + " TO " + sqlconn.QuoteName(l.New, filling)}, placeholders), err
+		return append(all, placeholders...), err
 	}
 
 	for _, t := range l.Tables {
@@ -155,27 +175,31 @@ func (c *Conn) waitForTables(ctx context.Context, tables []Table) error {
 		locks = append(locks, t.quoted()+" WRITE")
 	}
 
-	if err := c.exec(ctx, "LOCK TABLES "+strings.Join(locks, ", ")); sqlconn.IsError(err, sqlconn.CodeLockWait) {
+	// Only a timeout counts as an error. A broken table can't be locked, but it can be replaced.
+	err := c.exec(ctx, "LOCK TABLES "+strings.Join(locks, ", "))
+	if sqlconn.IsError(err, sqlconn.CodeLockWait) {
 		return fmt.Errorf("a long transaction uses the tables of %q: find it with SHOW PROCESSLIST, end it, and restore again",
 			tables[0].Database)
 	}
 
-	return c.exec(ctx, "UNLOCK TABLES") // a broken table can't be locked, but it can be replaced
+	return c.exec(ctx, "UNLOCK TABLES")
 }
 
 // definitions names the table in which a restore saves the triggers, routines, views and events
 // that it replaces. It is in the database that keeps the replaced tables (Load.Old).
 const definitions = "drover_definitions"
 
+// keepAside returns the statements that create the database l.Old, and save the objects' definitions there.
 func (l *Load) keepAside(objects []object) []statement {
 	all := []statement{plain("CREATE DATABASE %s", sqlconn.QuoteName(l.Old))}
+	if len(objects) == 0 {
+		return all
+	}
+
+	table := sqlconn.QuoteName(l.Old, definitions)
+	all = append(all, plain("CREATE TABLE %s (n INT PRIMARY KEY, definition LONGBLOB)", table))
 	for i, o := range objects {
-		if i == 0 {
-			all = append(all, plain("CREATE TABLE %s (n INT PRIMARY KEY, definition LONGBLOB)",
-				sqlconn.QuoteName(l.Old, definitions)))
-		}
-		all = append(all, plain("INSERT INTO %s VALUES (%d, X'%x')",
-			sqlconn.QuoteName(l.Old, definitions), i, o.create.Text))
+		all = append(all, plain("INSERT INTO %s VALUES (%d, X'%x')", table, i, o.create.Text))
 	}
 
 	return all

@@ -21,7 +21,7 @@ type Transfer struct {
 	Live     *Conn    `json:"-"`
 	Beside   bool     `json:"-"` // the loads are for Keep, not for Switch
 	Replicas Replicas `json:"-"`
-	Missing  []Table  `json:"-"` // the backup lacks them, so the live ones stay
+	Missing  []Table  `json:"-"` // tables that the backup lacks; the live tables of these names stay
 	Salvage  string   `json:"-"` // a new folder for the files of damaged live tables
 	Loads    []*Load  `json:"loads"`
 }
@@ -31,10 +31,10 @@ type Transfer struct {
 type Load struct {
 	Database string      `json:"database"`
 	Table    string      `json:"table,omitempty"`
-	New      string      `json:"new"`             // the database in which the tables wait
-	Old      string      `json:"old"`             // the one that keeps what they replace
+	New      string      `json:"new"`             // the staging database
+	Old      string      `json:"old"`             // the database that keeps the replaced tables
 	After    []statement `json:"after,omitempty"` // to run once the tables are renamed
-	Undo     []statement `json:"undo,omitempty"`  // to run if they are not
+	Undo     []statement `json:"undo,omitempty"`  // to run if the tables are not renamed
 	Route    Route       `json:"route,omitempty"`
 	Names    []string    `json:"names,omitempty"` // Refilled: the tables
 	Fill     []statement `json:"fill,omitempty"`  // Refilled: to run between the rename and After
@@ -43,21 +43,22 @@ type Load struct {
 	Tables   []Table `json:"-"`
 	Damaged  []Table `json:"-"` // live tables whose files are in Transfer.Salvage, not in Old
 	Replaced bool    `json:"-"` // Old holds something
-	Problem  string  `json:"-"` // the tables are in force, but one of After failed
+	Problem  string  `json:"-"` // the tables were switched, but a statement of After failed
 
 	Guessed []string `json:"-"` // events that are enabled, although the backup does not say whether they were
 
-	options  string   // of CREATE DATABASE
-	creates  []string // the definition of each of Tables
-	missing  []Table
-	objects  []object
-	defaults []statement
-	released []string // Refilled: the tables that Fill does not leave locked
+	options  string      // of CREATE DATABASE
+	creates  []string    // the definition of each of Tables
+	missing  []Table     // see Transfer.Missing
+	objects  []object    // the triggers, routines, views and events to restore
+	defaults []statement // set the column defaults that use a sequence
+	released []string    // Refilled: the tables that Fill does not leave locked
 }
 
 // Databases lists the site's databases.
 func (c *Conn) Databases(ctx context.Context) (all []string, err error) {
-	rows, err := c.rows(ctx, "SELECT schema_name name FROM information_schema.schemata WHERE schema_name"+siteData+" ORDER BY 1")
+	query := "SELECT schema_name name FROM information_schema.schemata WHERE schema_name" + siteData + " ORDER BY 1"
+	rows, err := c.rows(ctx, query)
 	for _, r := range rows {
 		if name := r["name"]; !wire.IsDroverDatabase(name) && !strings.HasPrefix(name, "#mysql50#") {
 			all = append(all, name)
@@ -75,16 +76,24 @@ func (c *Conn) CheckPrimary(ctx context.Context) error {
 	}
 
 	info, err := c.Info(ctx)
-	if err == nil && (r["locked"] != "0" || info.Replica && info.Replicas == 0) {
+	if err != nil {
+		return err
+	}
+
+	readOnly := r["locked"] != "0"
+	onlyReplica := info.Replica && info.Replicas == 0
+	if readOnly || onlyReplica {
 		return fmt.Errorf("the %s on this machine is a replica or read-only: run the restore on the primary",
 			c.version.Flavor)
 	}
 
-	return err
+	return nil
 }
 
 // Stage copies a database, or one of its tables, into a new database of the live server, and compares the copy.
-func (t *Transfer) Stage(ctx context.Context, from *Conn, database, table string, begin func(rows int64) tool.Counter) error {
+func (t *Transfer) Stage(
+	ctx context.Context, from *Conn, database, table string, begin func(rows int64) tool.Counter,
+) error {
 	name := stamp()
 	l := &Load{
 		Database: database,
@@ -93,7 +102,6 @@ func (t *Transfer) Stage(ctx context.Context, from *Conn, database, table string
 		Old:      wire.OldPrefix + name,
 		missing:  t.Missing,
 	}
-
 	if t.Beside {
 		l.New = wire.CopyPrefix + name
 	}
@@ -111,10 +119,12 @@ func (t *Transfer) Stage(ctx context.Context, from *Conn, database, table string
 		return err
 	}
 
-	if l.Route, err = t.route(ctx, l); err != nil {
+	l.Route, err = t.route(ctx, l)
+	if err != nil {
 		return err
 	}
 
+	// The journal names the staging database before it exists, so a crash leaves nothing that Recover can't find.
 	t.Loads = append(t.Loads, l)
 	if err := archive.SaveRecord(t.Journal, t); err != nil {
 		return err
@@ -124,33 +134,47 @@ func (t *Transfer) Stage(ctx context.Context, from *Conn, database, table string
 		return err
 	}
 
-	if err := t.Live.exec(ctx, "CREATE DATABASE "+sqlconn.QuoteName(l.New)+l.options, "USE "+sqlconn.QuoteName(l.New)); err != nil {
+	staging := sqlconn.QuoteName(l.New)
+	if err := t.Live.exec(ctx, "CREATE DATABASE "+staging+l.options, "USE "+staging); err != nil {
 		return err
 	}
 
 	count := begin(rows)
-	var copies []Table
-	for i, table := range l.Tables {
-		err = l.create(ctx, t.Live, i)
-		if err == nil && table.stored() {
-			err = copyRows(ctx, from, t.Live, table, count)
-		}
-		if err != nil {
-			return fmt.Errorf("copy table %q: %w", table, err)
-		}
-
-		table.Database = l.New
-		if table.stored() {
-			copies = append(copies, table)
-		}
-	}
-
-	if err := t.Live.Compare(ctx, copies, func(int64) {}); err != nil {
-		return fmt.Errorf("check the copy in the running server: %v", err) // not wrapped: the backup is not to blame
+	if err := l.copyTables(ctx, from, t.Live, count); err != nil {
+		return err
 	}
 
 	if l.Route == Refilled {
 		return l.checkRoom(ctx, from, t.Live)
+	}
+
+	return nil
+}
+
+// copyTables creates and fills the tables in the staging database, which must be the current database of live. It then
+// compares the copies with the originals' checksums.
+func (l *Load) copyTables(ctx context.Context, from, live *Conn, count tool.Counter) error {
+	var copies []Table
+	for i, table := range l.Tables {
+		if err := l.create(ctx, live, i); err != nil {
+			return fmt.Errorf("copy table %q: %w", table, err)
+		}
+
+		if !table.stored() {
+			continue
+		}
+
+		if err := copyRows(ctx, from, live, table, count); err != nil {
+			return fmt.Errorf("copy table %q: %w", table, err)
+		}
+
+		table.Database = l.New
+		copies = append(copies, table)
+	}
+
+	if err := live.Compare(ctx, copies, func(int64) {}); err != nil {
+		// The error is not wrapped, because the backup is not to blame for this mismatch.
+		return fmt.Errorf("check the copy in the running server: %v", err)
 	}
 
 	return nil
@@ -164,12 +188,14 @@ func stamp() string {
 // read reads the tables to restore from the throw-away server into l, with their definitions and
 // the triggers, routines, views and events. It returns the total number of rows.
 func (l *Load) read(ctx context.Context, from *Conn) (rows int64, err error) {
-	r, err := from.row(ctx, "SELECT default_collation_name c FROM information_schema.schemata WHERE schema_name"+siteData+" AND schema_name="+sqlconn.QuoteString(l.Database))
+	r, err := from.row(ctx, "SELECT default_collation_name c FROM information_schema.schemata"+
+		" WHERE schema_name"+siteData+" AND schema_name="+sqlconn.QuoteString(l.Database))
 	if err != nil {
 		return 0, err
 	}
 
-	if l.Tables, err = l.tablesIn(ctx, from); err != nil {
+	l.Tables, err = l.tablesIn(ctx, from)
+	if err != nil {
 		return 0, err
 	}
 
@@ -186,11 +212,12 @@ func (l *Load) read(ctx context.Context, from *Conn) (rows int64, err error) {
 		if err != nil {
 			return 0, fmt.Errorf("read table %q: %w", t, err)
 		}
-
 		l.creates = append(l.creates, create)
 
 		if t.stored() {
-			if l.Tables[i], err = from.measure(ctx, t); err != nil {
+			// A replay may have changed the table, so the backup's checksum can't be used to check the copy.
+			l.Tables[i], err = from.measure(ctx, t)
+			if err != nil {
 				return 0, fmt.Errorf("read table %q: %w", t, err)
 			}
 			rows += l.Tables[i].Rows
@@ -202,6 +229,7 @@ func (l *Load) read(ctx context.Context, from *Conn) (rows int64, err error) {
 	return rows, err
 }
 
+// tablesIn lists the tables of the server c that the load covers.
 func (l *Load) tablesIn(ctx context.Context, c *Conn) ([]Table, error) {
 	all, err := c.tables(ctx, "table_schema="+sqlconn.QuoteString(l.Database))
 	return slices.DeleteFunc(all, func(t Table) bool { return !l.covers(t) }), err
@@ -210,15 +238,24 @@ func (l *Load) tablesIn(ctx context.Context, c *Conn) ([]Table, error) {
 // objectsIn lists the objects that the load replaces. A table that stays keeps its triggers.
 func (l *Load) objectsIn(ctx context.Context, c *Conn) ([]object, error) {
 	all, err := c.objects(ctx, l.Database, l.Table)
-	for _, t := range l.missing {
-		if err == nil && t.Database == l.Database {
-			var kept []object
-			kept, err = c.objects(ctx, t.Database, t.Name)
-			all = slices.DeleteFunc(all, func(o object) bool { return slices.Contains(kept, o) })
-		}
+	if err != nil {
+		return nil, err
 	}
 
-	return all, err
+	for _, t := range l.missing {
+		if t.Database != l.Database {
+			continue
+		}
+
+		triggers, err := c.objects(ctx, t.Database, t.Name)
+		if err != nil {
+			return nil, err
+		}
+
+		all = slices.DeleteFunc(all, func(o object) bool { return slices.Contains(triggers, o) })
+	}
+
+	return all, nil
 }
 
 // covers reports whether this restore replaces the live table t.
@@ -226,5 +263,7 @@ func (l *Load) covers(t Table) bool {
 	missing := slices.ContainsFunc(l.missing, func(m Table) bool {
 		return m.Database == t.Database && m.Name == t.Name
 	})
-	return t.Database == l.Database && (l.Table == "" || t.Name == l.Table) && !missing
+	requested := t.Database == l.Database && (l.Table == "" || t.Name == l.Table)
+
+	return requested && !missing
 }

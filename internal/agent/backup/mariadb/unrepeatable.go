@@ -41,9 +41,11 @@ func (c *Conn) Unrepeatable(ctx context.Context, database string) (string, error
 		where = "=" + sqlconn.QuoteString(database)
 	}
 
-	rows, err := c.rows(ctx, "SELECT column_default text FROM information_schema.columns WHERE column_default LIKE '%(%' AND table_schema"+where+
+	rows, err := c.rows(ctx, "SELECT column_default text FROM information_schema.columns"+
+		" WHERE column_default LIKE '%(%' AND table_schema"+where+
 		" UNION SELECT action_statement FROM information_schema.triggers WHERE event_object_schema"+where+
-		" UNION SELECT routine_definition FROM information_schema.routines WHERE routine_type='FUNCTION' AND routine_schema"+where)
+		" UNION SELECT routine_definition FROM information_schema.routines"+
+		" WHERE routine_type='FUNCTION' AND routine_schema"+where)
 	for _, r := range rows {
 		if name := Unrepeatable(r["text"]); name != "" {
 			return name, nil

@@ -19,7 +19,7 @@ import (
 type Journal struct {
 	Path      string   `json:"-"`
 	Stages    []*Stage `json:"stages"`
-	Committed bool     `json:"committed"`
+	Committed bool     `json:"committed"` // all staged data is on disk, and the moves may have begun
 }
 
 // Stage creates the staging folder in which to build the replacement for the path target, and
@@ -32,8 +32,9 @@ func (j *Journal) Stage(target, root string) (*Stage, error) {
 
 	name := Prefix + time.Now().Format("20060102-150405-") + strings.ToLower(rand.Text()[:4])
 	s := &Stage{Folder: archive.Text(filepath.Join(at, name)), Target: archive.Text(target)}
-	j.Stages = append(j.Stages, s)
 
+	// The journal names the folder before the folder exists, so a crash leaves nothing that Recover can't find.
+	j.Stages = append(j.Stages, s)
 	if err := archive.SaveRecord(j.Path, j); err != nil {
 		return nil, err
 	}
@@ -53,6 +54,7 @@ func (j *Journal) Commit() error {
 		}
 	}
 
+	// The moves must be in the journal before the first move runs, or Recover would delete the replaced data.
 	j.Committed = true
 	if err := archive.SaveRecord(j.Path, j); err != nil {
 		return err
@@ -67,6 +69,7 @@ func syncFileSystem(path string) error {
 		return err
 	}
 	defer f.Close()
+
 	return unix.Syncfs(int(f.Fd()))
 }
 
@@ -74,9 +77,11 @@ func syncFileSystem(path string) error {
 // begun. It deletes the other staging folders, because the site may have gone on with the old data for days.
 func Recover(path string) error {
 	j := &Journal{Path: path}
-	if err := archive.LoadRecord(path, j); errors.Is(err, fs.ErrNotExist) {
+	err := archive.LoadRecord(path, j)
+	if errors.Is(err, fs.ErrNotExist) {
 		return nil
-	} else if err != nil {
+	}
+	if err != nil {
 		return err
 	}
 
@@ -84,7 +89,10 @@ func Recover(path string) error {
 	for _, s := range j.Stages {
 		if j.Committed && s.begun() {
 			begun = append(begun, s)
-		} else if err := s.discard(); err != nil {
+			continue
+		}
+
+		if err := s.discard(); err != nil {
 			return err
 		}
 	}
@@ -101,10 +109,14 @@ func (s *Stage) begun() bool {
 
 	for _, m := range s.Moves {
 		var stat unix.Stat_t
-		if unix.Lstat(string(m.From), &stat) != nil || stat.Ino != m.Inode {
+		err := unix.Lstat(string(m.From), &stat)
+		moved := err != nil || stat.Ino != m.Inode
+		if moved {
 			return true
 		}
 
+		// The moves run in order, so no move after this pending one has run. A later move might look done, because
+		// the source of a carried file appears in Old only after the exchange.
 		if strings.HasPrefix(string(m.From), s.Old()) {
 			break
 		}
@@ -119,9 +131,11 @@ func (s *Stage) discard() error {
 	if err := os.Rename(s.Old(), s.Old()+".unused"); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+
 	return os.RemoveAll(string(s.Folder))
 }
 
+// finish runs the pending moves, and then removes the leftovers and the journal. It is safe to repeat after a crash.
 func (j *Journal) finish() error {
 	for _, s := range j.Stages {
 		for _, m := range s.Moves {
@@ -135,7 +149,10 @@ func (j *Journal) finish() error {
 		if err := os.RemoveAll(s.New()); err != nil {
 			return err
 		}
-		_, _ = unix.Rmdir(s.Old()), unix.Rmdir(string(s.Folder)) // only if nothing was replaced
+
+		// Rmdir removes only empty folders, so any replaced data stays.
+		_ = unix.Rmdir(s.Old())
+		_ = unix.Rmdir(string(s.Folder))
 	}
 
 	return os.Remove(j.Path)

@@ -1,4 +1,4 @@
-// Package swap replaces a folder with one that was built beside it, and keeps the old one.
+// Package swap replaces a live folder with a new folder that was built beside it, and keeps the old data.
 package swap
 
 import (
@@ -44,9 +44,9 @@ func Check(target string) error {
 	return err
 }
 
-// place returns the folder in which to create the staging folder for target. Normally that is the
+// place returns the folder in which to create the staging folder for target. Normally it is the
 // parent of the backed-up folder (root), so that the web server does not serve the staged files. If
-// target is on a mount below that parent, place returns the mount point, because a rename can't
+// target is on a mount below that parent, the result is the mount point, because a rename can't
 // cross mounts.
 func place(target, root string) (string, error) {
 	mounts, err := mountPoints()
@@ -56,7 +56,8 @@ func place(target, root string) (string, error) {
 
 	at := filepath.Dir(root)
 	for _, mount := range mounts {
-		if len(mount) > len(at) && strings.HasPrefix(target+"/", mount+"/") {
+		containsTarget := strings.HasPrefix(target+"/", mount+"/")
+		if containsTarget && len(mount) > len(at) {
 			at = mount
 		}
 	}
@@ -67,10 +68,12 @@ func place(target, root string) (string, error) {
 var unescapeMount = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 
 func mountPoints() (all []string, err error) {
+	const mountPointField = 4 // see proc_pid_mountinfo(5)
+
 	text, err := os.ReadFile("/proc/self/mountinfo")
 	for line := range strings.Lines(string(text)) {
-		if fields := strings.Split(line, " "); len(fields) > 4 {
-			all = append(all, unescapeMount.Replace(fields[4]))
+		if fields := strings.Split(line, " "); len(fields) > mountPointField {
+			all = append(all, unescapeMount.Replace(fields[mountPointField]))
 		}
 	}
 
@@ -81,9 +84,13 @@ func (s *Stage) create() error {
 	if err := os.Mkdir(string(s.Folder), 0o700); err != nil {
 		return err
 	}
+
 	// Restored files must not inherit an ACL or a group from here.
 	_ = unix.Removexattr(string(s.Folder), "system.posix_acl_default")
-	return errors.Join(os.Chmod(string(s.Folder), 0o700), os.Mkdir(s.New(), 0o700))
+	chmodErr := os.Chmod(string(s.Folder), 0o700)
+
+	mkdirErr := os.Mkdir(s.New(), 0o700)
+	return errors.Join(chmodErr, mkdirErr)
 }
 
 // checkExchange tests that the file system supports RENAME_EXCHANGE, which will swap the restored
@@ -99,7 +106,7 @@ func (s *Stage) checkExchange() error {
 		return err
 	}
 
-	if err := unix.Renameat2(unix.AT_FDCWD, a, unix.AT_FDCWD, b, unix.RENAME_EXCHANGE); err != nil {
+	if err := exchange(a, b); err != nil {
 		return fmt.Errorf("the file system of %q can't exchange two folders (%w): move it away first, or use --into", s.Target, err)
 	}
 
@@ -111,22 +118,31 @@ func (s *Stage) checkExchange() error {
 func (s *Stage) Plan(built string, carry []string) error {
 	target := string(s.Target)
 
-	// An exchange leaves the old data where the new was. So the new data goes to Old first: the old
+	// An exchange leaves the old data where the new data was. So the new data goes to Old first: the old data
 	// is then never in New, which gets deleted.
 	if err := os.Rename(built, s.Old()); err != nil {
 		return err
 	}
 
-	if filepath.Dir(string(s.Folder)) != target {
+	// Only a mount point has its staging folder inside itself.
+	isMountPoint := filepath.Dir(string(s.Folder)) == target
+	if isMountPoint {
+		if err := s.planMountPoint(); err != nil {
+			return err
+		}
+	} else {
 		s.add(s.Old(), s.Old(), target)
-	} else if err := s.planMountPoint(); err != nil {
-		return err
 	}
 
 	for _, path := range carry {
-		old := filepath.Join(s.Old(), path)
-		if exists(filepath.Dir(old)) && !exists(old) && !strings.HasPrefix(path, Prefix) {
-			s.add(filepath.Join(target, path), old, filepath.Join(target, path))
+		live := filepath.Join(target, path)
+		inOld := filepath.Join(s.Old(), path)
+
+		// Old still holds the new data here. By the time the move runs, the exchange has put the live file there.
+		fitsNewData := exists(filepath.Dir(inOld)) && !exists(inOld)
+		isStagingFolder := strings.HasPrefix(path, Prefix)
+		if fitsNewData && !isStagingFolder {
+			s.add(live, inOld, live)
 		}
 	}
 
@@ -136,32 +152,38 @@ func (s *Stage) Plan(built string, carry []string) error {
 // planMountPoint plans the renames that replace a mount point's entries one by one, because it can't be renamed itself.
 func (s *Stage) planMountPoint() error {
 	target := string(s.Target)
-	olds, err1 := os.ReadDir(target)
-	news, err2 := os.ReadDir(s.Old())
+	liveEntries, liveErr := os.ReadDir(target)
+	builtEntries, builtErr := os.ReadDir(s.Old())
 
-	for _, e := range olds {
+	// A live entry that the new data lacks only moves out.
+	for _, e := range liveEntries {
 		live := filepath.Join(target, e.Name())
-		kept := filepath.Join(s.Old(), e.Name())
-		if !exists(kept) && !strings.HasPrefix(e.Name(), Prefix) && e.Name() != "lost+found" {
-			s.add(live, live, kept)
+		inOld := filepath.Join(s.Old(), e.Name())
+
+		stays := strings.HasPrefix(e.Name(), Prefix) || e.Name() == "lost+found"
+		if !exists(inOld) && !stays {
+			s.add(live, live, inOld)
 		}
 	}
 
-	for _, e := range news {
+	// Each new entry moves in, in exchange for any live entry of the same name.
+	for _, e := range builtEntries {
 		built := filepath.Join(s.Old(), e.Name())
 		s.add(built, built, filepath.Join(target, e.Name()))
 	}
 
-	return errors.Join(err1, err2)
+	return errors.Join(liveErr, builtErr)
 }
 
-// add appends a rename to the plan. The parameter now is the file's path at planning time, from
-// which add reads the inode.
-func (s *Stage) add(now, from, to string) {
+// add appends a rename to the plan, if the file exists. current is the file's path at planning time, and from is
+// its path when the rename runs.
+func (s *Stage) add(current, from, to string) {
 	var stat unix.Stat_t
-	if unix.Lstat(now, &stat) == nil {
-		s.Moves = append(s.Moves, move{archive.Text(from), archive.Text(to), stat.Ino})
+	if err := unix.Lstat(current, &stat); err != nil {
+		return
 	}
+
+	s.Moves = append(s.Moves, move{From: archive.Text(from), To: archive.Text(to), Inode: stat.Ino})
 }
 
 // A move is a rename that is safe to repeat: the inode shows whether it was done.
@@ -171,28 +193,42 @@ type move struct {
 	Inode uint64       `json:"inode"`
 }
 
+// do runs the move and flushes it to disk, unless the move has already run.
 func (m move) do() error {
 	from, to := string(m.From), string(m.To)
+
 	var stat unix.Stat_t
-	if err := unix.Lstat(from, &stat); errors.Is(err, fs.ErrNotExist) || err == nil && stat.Ino != m.Inode {
+	err := unix.Lstat(from, &stat)
+	alreadyRenamed := errors.Is(err, fs.ErrNotExist)
+	alreadyExchanged := err == nil && stat.Ino != m.Inode
+	if alreadyRenamed || alreadyExchanged {
 		return nil
 	}
 
-	var err error
-	if exists(to) {
-		err = unix.Renameat2(unix.AT_FDCWD, from, unix.AT_FDCWD, to, unix.RENAME_EXCHANGE)
-	} else {
-		err = os.MkdirAll(filepath.Dir(to), 0o755)
-		if err == nil {
-			err = unix.Rename(from, to)
-		}
-	}
-
-	if err != nil { // NFS, for one, can't exchange
+	if err := renameOrExchange(from, to); err != nil {
+		// Some file systems, such as NFS, can rename but can't exchange.
 		return fmt.Errorf("replace %q: %w; move it away and run the restore again", to, err)
 	}
 
 	return atomicfile.Sync(filepath.Dir(to))
+}
+
+// renameOrExchange moves a file or folder. If the destination exists, the two change places.
+func renameOrExchange(from, to string) error {
+	if exists(to) {
+		return exchange(from, to)
+	}
+
+	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+		return err
+	}
+
+	return unix.Rename(from, to)
+}
+
+// exchange swaps two files or folders atomically.
+func exchange(a, b string) error {
+	return unix.Renameat2(unix.AT_FDCWD, a, unix.AT_FDCWD, b, unix.RENAME_EXCHANGE)
 }
 
 func exists(path string) bool {

@@ -32,7 +32,8 @@ func (m Manifest) SetAttributes(ctx context.Context, root, top string) error {
 			return err
 		}
 
-		if item, known := m[at[len(root):]]; known && d.Type() != fs.ModeSymlink {
+		item, known := m[at[len(root):]]
+		if known && d.Type() != fs.ModeSymlink {
 			if err := item.setAttributes(at, buffer); err != nil {
 				return fmt.Errorf("set the ACL and attributes of %q: %w; unpack on a file system that has them",
 					item.Path, err)
@@ -42,12 +43,13 @@ func (m Manifest) SetAttributes(ctx context.Context, root, top string) error {
 		return ctx.Err()
 	})
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // Compare names what is missing
+		return nil // Compare will name the missing files.
 	}
 
 	return err
 }
 
+// setAttributes removes from a file the ACLs and user attributes that the item lacks, and sets the item's ACLs.
 func (item Item) setAttributes(at string, buffer []byte) error {
 	n, err := unix.Llistxattr(at, buffer)
 	if errors.Is(err, unix.ENOTSUP) {
@@ -58,7 +60,9 @@ func (item Item) setAttributes(at string, buffer []byte) error {
 
 	for name := range strings.SplitSeq(string(buffer[:n]), "\x00") {
 		_, wanted := item.Xattrs[name]
-		if !wanted && (slices.Contains(aclNames, name) || strings.HasPrefix(name, "user.") && noted(name)) {
+		isACL := slices.Contains(aclNames, name)
+		isUserAttribute := strings.HasPrefix(name, "user.") && noted(name)
+		if !wanted && (isACL || isUserAttribute) {
 			if err := unix.Lremovexattr(at, name); err != nil {
 				return err
 			}

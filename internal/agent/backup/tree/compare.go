@@ -25,22 +25,26 @@ import (
 func (m Manifest) Compare(ctx context.Context, root, top string, count tool.Counter) error {
 	var found archive.MismatchError
 	seen := map[string]bool{}
-
 	buffer := make([]byte, 64<<10)
+
 	err := filepath.WalkDir(filepath.Join(root, top), func(at string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
 
 		path := at[len(root):]
-		problem := "is not in the backup"
-		if item, known := m[path]; known {
-			problem, err = item.compare(at, buffer, count)
-		} else if d.IsDir() {
-			problem = "" // tar makes the parents of a file whose folder it missed
-		}
-
 		seen[path] = true
+
+		var problem string
+		item, known := m[path]
+		switch {
+		case known:
+			problem, err = item.compare(at, buffer, count)
+		case d.IsDir():
+		// An unknown folder is no mismatch: tar creates the parents of a file whose folder it has missed.
+		default:
+			problem = "is not in the backup"
+		}
 		if problem != "" {
 			found = append(found, fmt.Sprintf("%q %s", path, problem))
 		}
@@ -61,6 +65,7 @@ func (m Manifest) Compare(ctx context.Context, root, top string, count tool.Coun
 	return found.OrNil()
 }
 
+// compare returns the first difference between the item and an unpacked file, or "".
 func (item Item) compare(at string, buffer []byte, count tool.Counter) (problem string, err error) {
 	info, err := os.Lstat(at)
 	if err != nil {
@@ -70,14 +75,17 @@ func (item Item) compare(at string, buffer []byte, count tool.Counter) (problem 
 		return fmt.Sprintf("has mode %v instead of %v", info.Mode(), item.Mode), nil
 	}
 
+	// Only root can restore owners.
 	stat := info.Sys().(*syscall.Stat_t)
-	if os.Geteuid() == 0 && (int(stat.Uid) != item.UID || int(stat.Gid) != item.GID) {
+	sameOwner := int(stat.Uid) == item.UID && int(stat.Gid) == item.GID
+	if os.Geteuid() == 0 && !sameOwner {
 		return "has another owner", nil
 	}
 
 	for name, want := range item.Xattrs {
 		n, err := unix.Lgetxattr(at, name, buffer)
-		if errors.Is(err, unix.ENOTSUP) { // not the backup's fault
+		if errors.Is(err, unix.ENOTSUP) {
+			// The backup is not at fault, so this is an error and not a mismatch.
 			return "", fmt.Errorf("the file system of %q can't hold the attribute %q: unpack on another one", at, name)
 		}
 		if err != nil || !bytes.Equal(buffer[:n], want) {
@@ -90,7 +98,7 @@ func (item Item) compare(at string, buffer []byte, count tool.Counter) (problem 
 		if link, err := os.Readlink(at); link != string(item.Link) {
 			return "points elsewhere", err
 		}
-	case 0:
+	case 0: // a regular file
 		if sum, err := hashFile(at, buffer, count); sum != item.SHA256 {
 			return "has other content", err
 		}
@@ -115,8 +123,9 @@ func hashFile(path string, buffer []byte, count tool.Counter) (string, error) {
 func (e Excludes) Find(top string) (found []string) {
 	_ = filepath.WalkDir(top, func(path string, d fs.DirEntry, err error) error {
 		if err != nil || path == top || !e.Match(path) {
-			return nil // what can't be read stays with the old folder
+			return nil // A path that can't be read stays in the old folder.
 		}
+
 		found = append(found, path[len(top)+1:])
 		return skip(d)
 	})

@@ -21,7 +21,9 @@ const (
 )
 
 // common are the options for tar that both Pack and Unpack use.
-var common = []string{"--file=-", "--numeric-owner", "--xattrs", "--xattrs-include=*", "--no-unquote", "--blocking-factor=128"}
+var common = []string{
+	"--file=-", "--numeric-owner", "--xattrs", "--xattrs-include=*", "--no-unquote", "--blocking-factor=128",
+}
 
 // A Base is what a later backup needs to know about an earlier one. The zero Base produces a full backup.
 type Base struct {
@@ -143,14 +145,17 @@ func (p *Packed) sort(log string) {
 	}
 }
 
-// ErrLinkOutside says that a file is a hard link to one that was not unpacked.
+// ErrLinkOutside says that a file is a hard link to another file that was not unpacked.
 var ErrLinkOutside = errors.New("a hard link leads out of the folder")
 
 // Unpack unpacks an archive into the folder root, where the backups that it builds on are already
 // unpacked. It takes only what is at or below the path top. It is no error if the archive lacks
 // that path. After the last archive, call Manifest.SetAttributes.
 func Unpack(ctx context.Context, r io.Reader, root, top string) error {
-	arguments := append([]string{"--extract", "--incremental", "--same-permissions", "--read-full-records", "--warning=no-timestamp"}, common...)
+	arguments := []string{
+		"--extract", "--incremental", "--same-permissions", "--read-full-records", "--warning=no-timestamp",
+	}
+	arguments = append(arguments, common...)
 	if top != "/" {
 		arguments = append(arguments, "--no-wildcards", "--", top[1:])
 	}
@@ -160,10 +165,14 @@ func Unpack(ctx context.Context, r io.Reader, root, top string) error {
 	cmd.Dir = root
 
 	err := cmd.Run()
-	if top != "/" && strings.Contains(cmd.Log(), ": Cannot hard link to ") {
+	log := cmd.Log()
+	if top != "/" && strings.Contains(log, ": Cannot hard link to ") {
 		return ErrLinkOutside
 	}
-	if strings.HasSuffix(cmd.Log(), ": Not found in archive\n"+carriedOn) && strings.Count(cmd.Log(), "\n") == 2 {
+
+	// Any line besides these two is about a real error.
+	onlyTopMissing := strings.HasSuffix(log, ": Not found in archive\n"+carriedOn) && strings.Count(log, "\n") == 2
+	if onlyTopMissing {
 		return nil
 	}
 
