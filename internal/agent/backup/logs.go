@@ -54,9 +54,9 @@ func (s *Site) ship(ctx context.Context, shipper *binlog.Shipper) error {
 	return shipper.Ship(ctx, s.repo, c)
 }
 
-// mend copies this machine's new binary logs to the repository. It also replaces the stored copy of
+// repairLog copies this machine's new binary logs to the repository. It also replaces the stored copy of
 // the log whose Log.Key is key, if that copy is damaged and this machine still has the log.
-func (s *Site) mend(ctx context.Context, key string) error {
+func (s *Site) repairLog(ctx context.Context, key string) error {
 	shipper := s.newShipper()
 	shipper.Mend = key
 	return s.ship(ctx, shipper)
@@ -94,7 +94,7 @@ func (r *restore) fetchPath(ctx context.Context, p binlog.Path) (binlog.Replay, 
 	}
 
 	// The second download shows whether the repair has worked.
-	_ = r.mend(ctx, binlog.KeyOf(damage.Name))
+	_ = r.repairLog(ctx, binlog.KeyOf(damage.Name))
 
 	replay, err = fetch()
 	if err != nil {
@@ -175,15 +175,15 @@ func (r *restore) findLogs(ctx context.Context) error {
 // connect to the backup. A small difference at most adds a note for the user, because servers copy their
 // logs at different moments, and a replica takes up to a minute to notice a dead primary.
 func (r *restore) nearEnd(until, furthest time.Time) bool {
-	every := 10 * time.Second
+	interval := 10 * time.Second
 	if r.MariaDB != nil {
-		every = max(every, r.MariaDB.LogsEvery)
+		interval = max(interval, r.MariaDB.LogsEvery)
 	}
 
 	switch more := furthest.Sub(until); {
-	case more > time.Minute+2*every:
+	case more > time.Minute+2*interval:
 		return false
-	case more > every+2*time.Second:
+	case more > interval+2*time.Second:
 		r.result.Notes.Add("other binary logs go on until %s, but don't follow this backup: the restore lacks their changes",
 			clock(furthest))
 	}

@@ -73,7 +73,7 @@ func (r *restore) checkFolder(ctx context.Context, p *Preflight) error {
 	p.Lacks = r.result.Lacks
 
 	p.Time = r.chain.last().Started
-	p.Nested = r.nested(folder)
+	p.Nested = r.nestedTrees(folder)
 
 	_, p.Needed = m.Total(folder)
 	p.Free, err = freeBytes(cmp.Or(r.Into, folder))
@@ -82,13 +82,13 @@ func (r *restore) checkFolder(ctx context.Context, p *Preflight) error {
 
 // checkTables checks that the requested database or table can be restored, and completes p.
 func (r *restore) checkTables(ctx context.Context, p *Preflight) error {
-	tables, err := r.notedTables(ctx, r.chain.last().Database.Notes)
+	tables, err := r.readTableNotes(ctx, r.chain.last().Database.Notes)
 	if err != nil {
 		return err
 	}
 
 	// The binary logs may create a table that the backup does not have.
-	p.Missing = !slices.ContainsFunc(tables, r.wanted)
+	p.Missing = !slices.ContainsFunc(tables, r.wantsTable)
 	if p.Missing && !r.replays() {
 		item := r.databaseItem(r.Database)
 		return fmt.Errorf("backup %s has no %s %q: check the name, or give a time at which it existed",

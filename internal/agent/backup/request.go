@@ -23,10 +23,10 @@ type Request struct {
 	DryRun    bool
 }
 
-func (q Request) everything() bool { return q.Folder == "" && !q.tablesToo() }
-func (q Request) tablesToo() bool  { return q.Databases || q.Database != "" }
-func (q Request) onlyTables() bool { return q.Folder == "" && q.tablesToo() }
-func (q Request) replays() bool    { return q.End || !q.To.IsZero() }
+func (q Request) everything() bool  { return q.Folder == "" && !q.namesTables() }
+func (q Request) namesTables() bool { return q.Databases || q.Database != "" }
+func (q Request) onlyTables() bool  { return q.Folder == "" && q.namesTables() }
+func (q Request) replays() bool     { return q.End || !q.To.IsZero() }
 
 // predates reports whether the request is for a second before backup b was taken.
 func (q Request) predates(b *catalog.Backup) bool {
@@ -56,16 +56,16 @@ func rootOf(b *catalog.Backup, path string) string {
 	return ""
 }
 
-// lacks returns an error that says why backup b can't satisfy this restore request, or nil if it can.
-func (q Request) lacks(b *catalog.Backup) error {
+// checkBackup returns an error that says why backup b can't satisfy this restore request, or nil if it can.
+func (q Request) checkBackup(b *catalog.Backup) error {
 	switch {
 	case b.Unreadable != nil:
 		return b.Unreadable
 	case q.Folder != "" && rootOf(b, q.Folder) == "":
 		return fmt.Errorf("%q is in none of the folders that were backed up", q.Folder)
-	case q.tablesToo() && b.Database == nil:
+	case q.namesTables() && b.Database == nil:
 		return fmt.Errorf("%s has no database", b.ID)
-	case q.everything() && q.ID == "" && q.spoiled(b):
+	case q.everything() && q.ID == "" && q.lacksTooMuch(b):
 		return fmt.Errorf("%s lacks a part of the site (%s): give its ID to restore the rest",
 			b.ID, b.Missing()[0].Reason)
 	case q.predates(b):
@@ -75,9 +75,9 @@ func (q Request) lacks(b *catalog.Backup) error {
 	return nil
 }
 
-// choose picks the backup to restore. It falls back from a broken backup to an older one only if the restore replays
-// binary logs, which make up the difference.
-func (r *restore) choose() (*catalog.Backup, error) {
+// chooseBackup picks the backup to restore. It falls back from a broken backup to an older backup only if the
+// restore replays binary logs, which make up the difference.
+func (r *restore) chooseBackup() (*catalog.Backup, error) {
 	c := r.catalog
 	if len(c.Backups) == 0 {
 		return nil, r.errEmpty()
@@ -88,14 +88,14 @@ func (r *restore) choose() (*catalog.Backup, error) {
 		if err != nil {
 			return nil, err
 		}
-		return b, r.lacks(b)
+		return b, r.checkBackup(b)
 	}
 
-	fits := func(b *catalog.Backup) bool { return r.lacks(b) == nil && !r.spoiled(b) }
+	fits := func(b *catalog.Backup) bool { return r.checkBackup(b) == nil && !r.lacksTooMuch(b) }
 	good := c.Newest(func(b *catalog.Backup) bool { return fits(b) && b.Valid() })
 	if good == nil {
 		// An incomplete backup is better than none.
-		fits = func(b *catalog.Backup) bool { return r.lacks(b) == nil }
+		fits = func(b *catalog.Backup) bool { return r.checkBackup(b) == nil }
 		good = c.Newest(func(b *catalog.Backup) bool { return fits(b) && b.Valid() })
 	}
 
@@ -107,12 +107,12 @@ func (r *restore) choose() (*catalog.Backup, error) {
 
 	switch {
 	case newest == nil && r.everything() && r.To.IsZero():
-		return nil, r.lacks(c.Backups[len(c.Backups)-1])
+		return nil, r.checkBackup(c.Backups[len(c.Backups)-1])
 	case newest == nil:
 		// If the requested time is too early, the oldest backup's error shows how far back the backups reach.
-		return nil, r.lacks(c.Backups[0])
+		return nil, r.checkBackup(c.Backups[0])
 	case newest == good || good == nil:
-		return newest, r.lacks(newest)
+		return newest, r.checkBackup(newest)
 	case r.replays() && r.onlyTables():
 		r.result.Notes.Add("starting from an older backup, because %s", newest.Problem)
 		return good, nil

@@ -88,7 +88,7 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 
 	err = r.plan(ctx)
 	if err == nil {
-		err = r.carryOut(ctx)
+		err = r.execute(ctx)
 	}
 	if sqlconn.IsLost(err) {
 		err = fmt.Errorf("%w: %s has closed the connection; check that it runs, and restore again", err, r.flavor())
@@ -110,13 +110,13 @@ func (s *Site) Restore(ctx context.Context, q Request) (result Restored, err err
 
 // wantsDatabase reports whether the request includes a database, and the chosen backup has one.
 func (r *restore) wantsDatabase() bool {
-	return r.chain.last().Database != nil && (r.everything() || r.tablesToo())
+	return r.chain.last().Database != nil && (r.everything() || r.namesTables())
 }
 
 // plan chooses the backup and the binary logs. It rejects an impossible request before the slow unpacking begins.
 func (r *restore) plan(ctx context.Context) (err error) {
 	if r.Beside && r.Folder != "" {
-		r.Into = r.copyFolder()
+		r.Into = r.newCopyPath()
 	}
 
 	if r.Into != "" {
@@ -138,7 +138,7 @@ func (r *restore) plan(ctx context.Context) (err error) {
 		r.Folder = resolve(r.Folder)
 	}
 
-	b, err := r.choose()
+	b, err := r.chooseBackup()
 	if err != nil {
 		return err
 	}
@@ -193,8 +193,8 @@ func (r *restore) planDatabase(ctx context.Context) error {
 	return r.checkFilters(ctx)
 }
 
-// carryOut stages the data, and then puts the data where the request wants it.
-func (r *restore) carryOut(ctx context.Context) error {
+// execute stages the data, and then puts the data where the request wants it.
+func (r *restore) execute(ctx context.Context) error {
 	err := r.stage(ctx)
 	if cause := context.Cause(ctx); cause != nil {
 		err = cause
@@ -207,7 +207,7 @@ func (r *restore) carryOut(ctx context.Context) error {
 
 		if r.Into != "" {
 			// If the folder can't be removed, its name still warns the user.
-			_ = os.RemoveAll(r.unfinished())
+			_ = os.RemoveAll(r.unfinishedFolder())
 		}
 
 		return fmt.Errorf("nothing was restored: %w", err)
@@ -218,12 +218,12 @@ func (r *restore) carryOut(ctx context.Context) error {
 		r.result.Items = r.staged
 		return nil
 	case r.Into != "":
-		return r.deliver()
+		return r.finishInto()
 	case r.Beside:
 		return r.keepBeside(ctx)
 	default:
 		// A cancellation from here on would leave the site partly restored.
-		return r.putInForce(context.WithoutCancel(ctx))
+		return r.commit(context.WithoutCancel(ctx))
 	}
 }
 
@@ -247,20 +247,21 @@ func (r *restore) stage(ctx context.Context) error {
 	return nil
 }
 
-// unfinished returns the subfolder of the --into folder that holds the restored data until its checksums are verified.
-func (r *restore) unfinished() string { return filepath.Join(r.Into, "unfinished") }
+// unfinishedFolder returns the subfolder of the --into folder that holds the restored data until its checksums are
+// verified.
+func (r *restore) unfinishedFolder() string { return filepath.Join(r.Into, "unfinished") }
 
-// deliver moves the verified data to its final names in the --into folder.
-func (r *restore) deliver() error {
+// finishInto moves the verified data to its final names in the --into folder.
+func (r *restore) finishInto() error {
 	for _, name := range []string{filesName, r.dataName()} {
 		// A restore may have only files, or only a database.
-		err := os.Rename(filepath.Join(r.unfinished(), name), filepath.Join(r.Into, name))
+		err := os.Rename(filepath.Join(r.unfinishedFolder(), name), filepath.Join(r.Into, name))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
 
-	if err := os.Remove(r.unfinished()); err != nil {
+	if err := os.Remove(r.unfinishedFolder()); err != nil {
 		return err
 	}
 
@@ -268,8 +269,8 @@ func (r *restore) deliver() error {
 	return nil
 }
 
-// putInForce replaces the live data with the staged data.
-func (r *restore) putInForce(ctx context.Context) error {
+// commit replaces the live data with the staged data.
+func (r *restore) commit(ctx context.Context) error {
 	r.Meter.Begin("putting in force", 0, "")
 
 	// The tables come first. Their switch can fail on a lock, and the folders then still match the tables.

@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// copyFolder returns a new path for a restored copy, in a place that no web server serves and no job cleans up.
-func (s *Site) copyFolder() string {
+// newCopyPath returns a new path for a restored copy, in a place that no web server serves and no job cleans up.
+func (s *Site) newCopyPath() string {
 	name := "copy-" + s.Now().Format("20060102-150405-") + strings.ToLower(rand.Text()[:4])
 	return filepath.Join(cmp.Or(s.Work, s.state), name)
 }

@@ -36,7 +36,7 @@ func (r *restore) checkReplace(m tree.Manifest, target string) error {
 	link, err := os.Readlink(live)
 	unchangedLink := err == nil && link == string(m[target].Link)
 	if unchangedLink && r.Folder != "" {
-		return fmt.Errorf("%q is only a link, and has not changed: %s", target, r.aboutTarget(m, target))
+		return fmt.Errorf("%q is only a link, and has not changed: %s", target, r.linkHint(m, target))
 	}
 
 	if uid := os.Geteuid(); uid != 0 {

@@ -15,7 +15,7 @@ func (s *Site) damagedTables(ctx context.Context, b *catalog.Backup) ([]mariadb.
 		return nil, nil
 	}
 
-	tables, err := s.notedTables(ctx, b.Database.Notes)
+	tables, err := s.readTableNotes(ctx, b.Database.Notes)
 	return slices.DeleteFunc(tables, func(t mariadb.Table) bool { return !t.Damaged }), err
 }
 
@@ -28,7 +28,7 @@ func (r *restore) avoidDamage(ctx context.Context) error {
 		return err
 	}
 
-	first := slices.IndexFunc(damaged, r.wanted)
+	first := slices.IndexFunc(damaged, r.wantsTable)
 	wantsDamaged := first >= 0
 	wantsDamagedTable := wantsDamaged && r.Table != ""
 
@@ -60,7 +60,7 @@ func (r *restore) avoidDamage(ctx context.Context) error {
 	// The restore goes on without the damaged tables.
 	r.tables.Missing = damaged
 	for _, t := range damaged {
-		if r.wanted(t) {
+		if r.wantsTable(t) {
 			r.result.Problems.Add("table %q is not restored: it was damaged when %s was taken", t, b.ID)
 		}
 	}
@@ -70,7 +70,7 @@ func (r *restore) avoidDamage(ctx context.Context) error {
 
 // hasIntactTables reports whether b can serve the request, and none of the tables that the restore needs was damaged.
 func (r *restore) hasIntactTables(ctx context.Context, b *catalog.Backup) bool {
-	if r.lacks(b) != nil || !b.Valid() || b.Database == nil {
+	if r.checkBackup(b) != nil || !b.Valid() || b.Database == nil {
 		return false
 	}
 
@@ -84,5 +84,5 @@ func (r *restore) hasIntactTables(ctx context.Context, b *catalog.Backup) bool {
 		return len(damaged) == 0
 	}
 
-	return !slices.ContainsFunc(damaged, r.wanted)
+	return !slices.ContainsFunc(damaged, r.wantsTable)
 }

@@ -130,8 +130,8 @@ func (r *restore) databaseItem(database string) Item {
 	return Item{Kind: kind, Name: archive.Text(name), Time: r.asOf}
 }
 
-// wanted reports whether the request includes the table t.
-func (r *restore) wanted(t mariadb.Table) bool {
+// wantsTable reports whether the request includes the table t.
+func (r *restore) wantsTable(t mariadb.Table) bool {
 	if r.Database == "" {
 		return true
 	}
@@ -145,7 +145,7 @@ func (r *restore) stageDatabase(ctx context.Context) error {
 	case r.DryRun:
 		return r.listDatabases(ctx)
 	case r.tables.Live != nil:
-		return r.revive(ctx, filepath.Join(r.work, "mariadb"), r.stageTables)
+		return r.withScratchServer(ctx, filepath.Join(r.work, "mariadb"), r.stageTables)
 	default:
 		return r.stageDataDirectory(ctx)
 	}
@@ -159,10 +159,10 @@ func (r *restore) stageDataDirectory(ctx context.Context) error {
 	shutdown := func(ctx context.Context, s *mariadb.Scratch) error { return s.Shutdown(ctx) }
 
 	if r.Into != "" {
-		if err := os.MkdirAll(r.unfinished(), 0o700); err != nil {
+		if err := os.MkdirAll(r.unfinishedFolder(), 0o700); err != nil {
 			return err
 		}
-		return r.revive(ctx, filepath.Join(r.unfinished(), r.dataName()), shutdown)
+		return r.withScratchServer(ctx, filepath.Join(r.unfinishedFolder(), r.dataName()), shutdown)
 	}
 
 	stage, err := r.folders.Stage(r.datadir, r.datadir)
@@ -171,13 +171,13 @@ func (r *restore) stageDataDirectory(ctx context.Context) error {
 	}
 
 	data := filepath.Join(stage.New(), "mariadb")
-	if err := r.revive(ctx, data, shutdown); err != nil {
+	if err := r.withScratchServer(ctx, data, shutdown); err != nil {
 		return err
 	}
 
 	// The owner is set last, so that the copied files get the owner too.
-	copyErr := mariadb.KeepOwnFiles(data, r.datadir)
-	ownerErr := mariadb.HandOver(data, r.datadir)
+	copyErr := mariadb.CopyMachineFiles(data, r.datadir)
+	ownerErr := mariadb.SetOwner(data, r.datadir)
 	if err := errors.Join(copyErr, ownerErr); err != nil {
 		return err
 	}
@@ -193,8 +193,8 @@ func (r *restore) stageDataDirectory(ctx context.Context) error {
 // listDatabases lists the databases that a dry run would restore. It can't know which databases the binary logs
 // would create.
 func (r *restore) listDatabases(ctx context.Context) error {
-	tables, err := r.notedTables(ctx, r.chain.last().Database.Notes)
-	if r.Database != "" && !slices.ContainsFunc(tables, r.wanted) {
+	tables, err := r.readTableNotes(ctx, r.chain.last().Database.Notes)
+	if r.Database != "" && !slices.ContainsFunc(tables, r.wantsTable) {
 		r.result.Notes.Add("%s itself has no such table: check the name", r.result.ID)
 	}
 
@@ -214,21 +214,23 @@ func (r *restore) listDatabases(ctx context.Context) error {
 	return err
 }
 
-// revive unpacks the backup's database into the folder data, starts a throw-away server on it, and replays the
-// binary logs if requested. It then passes the server to the callback use.
-func (r *restore) revive(ctx context.Context, data string, use func(context.Context, *mariadb.Scratch) error) error {
+// withScratchServer unpacks the backup's database into the folder data, starts a throw-away server on it, and
+// replays the binary logs if requested. It then passes the server to the callback use.
+func (r *restore) withScratchServer(
+	ctx context.Context, data string, use func(context.Context, *mariadb.Scratch) error,
+) error {
 	if err := r.unpackDatabase(ctx, r.chain, data); err != nil {
 		return err
 	}
 
 	// The checksums describe the moment of the backup, so they are compared before any log is replayed.
-	scratch, err := r.proveDatabase(ctx, r.chain.last().Database, data, r.work, r.wanted, &r.result.Compared)
+	scratch, err := r.proveDatabase(ctx, r.chain.last().Database, data, r.work, r.wantsTable, &r.result.Compared)
 	if err != nil {
 		return err
 	}
 	defer scratch.Close()
 
-	if err := scratch.Forget(ctx, r.tables.Missing); err != nil {
+	if err := scratch.DropExcluded(ctx, r.tables.Missing); err != nil {
 		return err
 	}
 
@@ -264,7 +266,7 @@ func (r *restore) stageTables(ctx context.Context, scratch *mariadb.Scratch) (er
 		return fmt.Errorf("read the servers' notes: %w", err)
 	}
 
-	r.tables.Salvage = r.copyFolder()
+	r.tables.Salvage = r.newCopyPath()
 
 	databases, err := r.databasesToStage(ctx, scratch)
 	if err != nil {

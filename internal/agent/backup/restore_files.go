@@ -47,7 +47,7 @@ func (r *restore) stageFiles(ctx context.Context) error {
 
 	for _, target := range targets {
 		r.noteLinks(m, target)
-		r.result.Nested = append(r.result.Nested, r.nested(target)...)
+		r.result.Nested = append(r.result.Nested, r.nestedTrees(target)...)
 
 		item := Item{Kind: "folder", Name: archive.Text(target), Time: b.Started}
 		if !m[target].Mode.IsDir() {
@@ -84,7 +84,8 @@ func (r *restore) inManifest(m tree.Manifest, path string) (string, error) {
 	return path, nil
 }
 
-// stageFolder unpacks and verifies the file or folder target. Without --into, it also plans the swap with the live data.
+// stageFolder unpacks and verifies the file or folder target. Without --into, it also plans the swap with the live
+// data.
 func (r *restore) stageFolder(ctx context.Context, m tree.Manifest, target string) error {
 	build := func(root string) error {
 		if err := r.unpackFiles(ctx, r.chain, m, root, target); err != nil {
@@ -94,7 +95,7 @@ func (r *restore) stageFolder(ctx context.Context, m tree.Manifest, target strin
 	}
 
 	if r.Into != "" {
-		return build(filepath.Join(r.unfinished(), filesName))
+		return build(filepath.Join(r.unfinishedFolder(), filesName))
 	}
 
 	root := rootOf(r.chain.last(), target)

@@ -28,7 +28,7 @@ func (r *restore) checkFilters(ctx context.Context) error {
 
 	databases := []string{r.Database}
 	if r.Database == "" {
-		tables, err := r.notedTables(ctx, db.Notes)
+		tables, err := r.readTableNotes(ctx, db.Notes)
 		if err != nil {
 			return err
 		}
@@ -36,12 +36,12 @@ func (r *restore) checkFilters(ctx context.Context) error {
 	}
 
 	for _, name := range databases {
-		reason := r.gap(name, filters)
+		reason := r.describeGap(name, filters)
 		if reason == "" {
 			continue
 		}
 
-		if err := r.inexact(reason); err != nil {
+		if err := r.refuseInexact(reason); err != nil {
 			return err
 		}
 	}
@@ -54,9 +54,9 @@ func (r *restore) checkFilters(ctx context.Context) error {
 	return nil
 }
 
-// inexact returns as an error the reason why the restored data may differ from the original. A restore with
+// refuseInexact returns as an error the reason why the restored data may differ from the original. A restore with
 // --beside or --into replaces no live data, so there the reason only becomes a note for the user.
-func (r *restore) inexact(reason string) error {
+func (r *restore) refuseInexact(reason string) error {
 	if r.Beside || r.Into != "" {
 		r.result.Notes.Add("%s", reason)
 		return nil
@@ -84,7 +84,7 @@ func (r *restore) checkStatements(ctx context.Context, scratch *mariadb.Scratch,
 	}
 
 	reason := fmt.Sprintf("the site calls %s, and binlog_format=STATEMENT did not log the results: restore a backup as it is, without --to", function)
-	return r.inexact(reason)
+	return r.refuseInexact(reason)
 }
 
 // siteDatabases returns the sorted names of the tables' databases, without Drover's own databases.
@@ -99,9 +99,9 @@ func siteDatabases(tables []mariadb.Table) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// gap returns a message if a replication filter or binary log filter may have kept changes to
+// describeGap returns a message if a replication filter or binary log filter may have kept changes to
 // database out of the backup or of the logs to replay. Otherwise it returns "".
-func (r *restore) gap(database string, filters []mariadb.LogFilter) string {
+func (r *restore) describeGap(database string, filters []mariadb.LogFilter) string {
 	b := r.chain.last()
 	if settings := b.Database.Settings; settings != nil {
 		if name := settings.Filters.Skips(database, r.Table); name != "" {

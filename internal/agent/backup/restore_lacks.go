@@ -11,8 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/wire"
 )
 
-// affected returns the parts of the site that backup b misses and that matter to this restore request.
-func (q Request) affected(b *catalog.Backup) catalog.Lacks {
+// relevantLacks returns the parts of the site that backup b misses and that matter to this restore request.
+func (q Request) relevantLacks(b *catalog.Backup) catalog.Lacks {
 	return slices.DeleteFunc(slices.Clone(b.Missing()), func(l catalog.Lack) bool { return !q.isAffectedBy(l) })
 }
 
@@ -23,7 +23,7 @@ func (q Request) isAffectedBy(l catalog.Lack) bool {
 		return true
 	case l.Path == "":
 		// A lack without a path is in the database.
-		return q.tablesToo()
+		return q.namesTables()
 	case q.Folder == "" || l.Kind == catalog.Unknown:
 		// The request has found its folder or database in the backup.
 		return false
@@ -36,17 +36,17 @@ func (q Request) isAffectedBy(l catalog.Lack) bool {
 	return tree.Within(path, q.Folder) || tree.Within(q.Folder, path)
 }
 
-// spoiled reports whether b lacks so much that an older backup would serve the request better. A missing link target or
-// an unreadable file does not count: an older backup probably lacks it too.
-func (q Request) spoiled(b *catalog.Backup) bool {
-	return q.affected(b).Has(
+// lacksTooMuch reports whether b lacks so much that an older backup would serve the request better. A missing link
+// target or an unreadable file does not count: an older backup probably lacks it too.
+func (q Request) lacksTooMuch(b *catalog.Backup) bool {
+	return q.relevantLacks(b).Has(
 		catalog.Unknown, catalog.NoFolder, catalog.NoDatabase, catalog.NoMount, catalog.Shrunk, catalog.Stale,
 	)
 }
 
 // noteLacks adds to the result what the chosen backup lacks, and why a newer backup was not chosen.
 func (r *restore) noteLacks(chosen *catalog.Backup) {
-	for _, l := range r.affected(chosen) {
+	for _, l := range r.relevantLacks(chosen) {
 		// avoidDamage reports the missing tables, because it knows which tables matter.
 		if l.Kind != catalog.NoTable {
 			r.result.Lacks.Add("%s", l.Reason)
@@ -54,18 +54,18 @@ func (r *restore) noteLacks(chosen *catalog.Backup) {
 	}
 
 	newer := r.catalog.Newest(func(b *catalog.Backup) bool {
-		return b.ID > chosen.ID && b.Valid() && !r.predates(b) && r.spoiled(b)
+		return b.ID > chosen.ID && b.Valid() && !r.predates(b) && r.lacksTooMuch(b)
 	})
 	if newer != nil && r.ID == "" {
 		r.result.Notes.Add("the newer backup %s is incomplete, so it is used only if you give its ID: %s",
-			newer.ID, strings.Join(r.affected(newer).Reasons(), "; "))
+			newer.ID, strings.Join(r.relevantLacks(newer).Reasons(), "; "))
 	}
 }
 
 // noteLinks adds to the result the symbolic links at or below target whose destinations are not restored.
 func (r *restore) noteLinks(m tree.Manifest, target string) {
 	if m[target].Mode.Type() == fs.ModeSymlink {
-		r.result.Notes.Add("%q is only a link: %s", target, r.aboutTarget(m, target))
+		r.result.Notes.Add("%q is only a link: %s", target, r.linkHint(m, target))
 		return
 	}
 
@@ -84,8 +84,8 @@ func (r *restore) noteLinks(m tree.Manifest, target string) {
 	}
 }
 
-// aboutTarget returns a hint for the user: how to restore the link's target, or that the backup lacks it.
-func (r *restore) aboutTarget(m tree.Manifest, link string) string {
+// linkHint returns a hint for the user: how to restore the link's target, or that the backup lacks it.
+func (r *restore) linkHint(m tree.Manifest, link string) string {
 	target := resolve(m.Target(link))
 	if _, known := m[target]; known {
 		return fmt.Sprintf("to restore what it leads to, give --folder %q", target)
@@ -98,8 +98,8 @@ func (r *restore) aboutTarget(m tree.Manifest, link string) string {
 // the folder, on all its servers.
 type NestedTree = wire.NestedTree
 
-// nested returns the synced trees below a folder.
-func (r *restore) nested(folder string) (all []NestedTree) {
+// nestedTrees returns the synced trees below a folder.
+func (r *restore) nestedTrees(folder string) (all []NestedTree) {
 	if r.Into != "" {
 		return nil
 	}

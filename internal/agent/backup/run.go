@@ -106,7 +106,7 @@ func (s *Site) run(ctx context.Context, kind catalog.Kind, o options) (*Made, er
 func (r *run) followUp(ctx context.Context) {
 	m := &r.made
 	if m.Database != nil {
-		if err := r.mend(ctx, m.Database.Position.Log); err != nil {
+		if err := r.repairLog(ctx, m.Database.Position.Log); err != nil {
 			m.Problems.Add("the binary logs were not copied: %v", err)
 		}
 	}

@@ -116,7 +116,7 @@ func (s *Site) unpackDatabase(ctx context.Context, c chain, data string) error {
 func (s *Site) proveDatabase(
 	ctx context.Context, db *catalog.Database, data, work string, wanted func(mariadb.Table) bool, total *Compared,
 ) (*mariadb.Scratch, error) {
-	tables, err := s.notedTables(ctx, db.Notes)
+	tables, err := s.readTableNotes(ctx, db.Notes)
 	if err != nil {
 		return nil, err
 	}
@@ -159,8 +159,8 @@ func (s *Site) proveDatabase(
 	return scratch, nil
 }
 
-// notedTables reads a backup's list of tables, with their row counts and checksums.
-func (s *Site) notedTables(ctx context.Context, notes archive.File) (all []mariadb.Table, err error) {
+// readTableNotes reads a backup's list of tables, with their row counts and checksums.
+func (s *Site) readTableNotes(ctx context.Context, notes archive.File) (all []mariadb.Table, err error) {
 	err = s.repo.Read(ctx, notes, nil, func(r io.Reader) error { return json.NewDecoder(r).Decode(&all) })
 	return all, err
 }

@@ -38,9 +38,9 @@ func (p Path) Fetch(
 
 	for i, l := range p.Logs {
 		path := filepath.Join(folder, fmt.Sprintf("binlog.%06d", i))
-		fetched := l.retry(ctx, r, func() error { return l.fetch(ctx, r, path, count) })
-		if fetched != nil && !archive.Damaged(fetched) {
-			return Replay{}, fetched
+		fetchErr := l.retry(ctx, r, func() error { return l.fetch(ctx, r, path, count) })
+		if fetchErr != nil && !archive.Damaged(fetchErr) {
+			return Replay{}, fetchErr
 		}
 
 		// A damaged log is still read up to the damage, because damage after the requested time does no harm.
@@ -48,8 +48,8 @@ func (p Path) Fetch(
 		switch {
 		case done && err == nil:
 			return c.Replay, nil
-		case fetched != nil:
-			return Replay{}, fetched
+		case fetchErr != nil:
+			return Replay{}, fetchErr
 		case err != nil:
 			return Replay{}, fmt.Errorf("%s: %w", l.folder(), err)
 		}

@@ -239,15 +239,15 @@ func (x Index) reached(positions []Position) map[*Log]bool {
 }
 
 // Expired returns the folders of the binary logs that can be deleted. Such a log ends before every
-// backup that stays, and can't be replayed on top of any of them. kept holds the binary log
+// backup that stays, and can't be replayed on top of any of them. retained holds the binary log
 // positions of those backups.
-func (x Index) Expired(kept []Position) (folders []string) {
-	reached := x.reached(kept)
+func (x Index) Expired(retained []Position) (folders []string) {
+	reached := x.reached(retained)
 	for _, l := range x {
-		outlastsBackup := slices.ContainsFunc(kept, func(at Position) bool {
+		outlastsBackup := slices.ContainsFunc(retained, func(at Position) bool {
 			return !l.Until.Before(at.Time) || l.Created.After(at.Time)
 		})
-		if len(kept) > 0 && !reached[l] && !outlastsBackup {
+		if len(retained) > 0 && !reached[l] && !outlastsBackup {
 			folders = append(folders, l.folder())
 		}
 	}

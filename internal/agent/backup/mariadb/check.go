@@ -52,7 +52,7 @@ func (l *Load) checkRoom(ctx context.Context, from, c *Conn) error {
 
 	var total, largest int64
 	for _, t := range l.Tables {
-		size, err := from.logged(ctx, t)
+		size, err := from.loggedSize(ctx, t)
 		if err != nil {
 			return fmt.Errorf("measure table %q: %w", t, err)
 		}
@@ -81,8 +81,8 @@ func (l *Load) checkRoom(ctx context.Context, from, c *Conn) error {
 	return nil
 }
 
-// logged estimates the bytes that a table's rows take in a binary log, on the high side.
-func (c *Conn) logged(ctx context.Context, t Table) (int64, error) {
+// loggedSize estimates the bytes that a table's rows take in a binary log, on the high side.
+func (c *Conn) loggedSize(ctx context.Context, t Table) (int64, error) {
 	columns, source, err := c.columns(ctx, t)
 	if err != nil || !t.stored() {
 		return 0, err

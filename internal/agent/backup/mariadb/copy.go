@@ -13,8 +13,8 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// batch is the approximate size of one INSERT, in bytes. Small transactions keep the replication lag low.
-const batch = 512 << 10
+// batchSize is the approximate size of one INSERT, in bytes. Small transactions keep the replication lag low.
+const batchSize = 512 << 10
 
 // maxInlineValue is the longest value, in bytes, that stays inside the INSERT of an oversized row.
 const maxInlineValue = 64
@@ -85,11 +85,11 @@ func (c *copier) add(ctx context.Context, values []sql.RawBytes) (err error) {
 	texts := make([]string, len(values))
 	size := 0
 	for i, v := range values {
-		texts[i] = c.columns[i].constant(v)
+		texts[i] = c.columns[i].literal(v)
 		size += len(texts[i]) + 2
 	}
 
-	if c.size+size > min(batch, c.packet/2) {
+	if c.size+size > min(batchSize, c.packet/2) {
 		if err := c.flush(ctx); err != nil {
 			return err
 		}
@@ -153,8 +153,8 @@ func (c *copier) flush(ctx context.Context) error {
 	return err
 }
 
-// constant returns a value of this column, as selected with the expression c.read, as an SQL literal.
-func (c column) constant(value sql.RawBytes) string {
+// literal returns a value of this column, as selected with the expression c.read, as an SQL literal.
+func (c column) literal(value sql.RawBytes) string {
 	switch {
 	case value == nil:
 		return "NULL"

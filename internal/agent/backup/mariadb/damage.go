@@ -88,8 +88,9 @@ func damaged(err error) bool {
 		29, 126, 127, 130, 144, 145, 1017, 1030, 1033, 1034, 1194, 1195, 1712, 1812, 1814, 1877, 1932)
 }
 
-// Forget drops the remains of the tables that a backup excluded as damaged. InnoDB would refuse their names otherwise.
-func (s *Scratch) Forget(ctx context.Context, noted []Table) error {
+// DropExcluded drops the remains of the tables that a backup excluded as damaged. InnoDB would refuse their names
+// otherwise.
+func (s *Scratch) DropExcluded(ctx context.Context, noted []Table) error {
 	for _, t := range noted {
 		if !t.Excluded {
 			continue
@@ -104,9 +105,9 @@ func (s *Scratch) Forget(ctx context.Context, noted []Table) error {
 	return nil
 }
 
-// setAside finds the live tables that the server can't open, and so can't rename. It copies their files into a
+// salvageDamaged finds the live tables that the server can't open, and so can't rename. It copies their files into a
 // folder, and lists the tables in l.Damaged.
-func (l *Load) setAside(ctx context.Context, c *Conn, tables []Table, folder string) error {
+func (l *Load) salvageDamaged(ctx context.Context, c *Conn, tables []Table, folder string) error {
 	info, err := c.Info(ctx)
 	if err != nil {
 		return err

@@ -107,9 +107,9 @@ func FlavorIn(data string) flavor.Flavor {
 	return ""
 }
 
-// KeepOwnFiles copies what belongs to the machine from an old data directory of MySQL to a restored
+// CopyMachineFiles copies what belongs to the machine from an old data directory of MySQL to a restored
 // directory: the settings of SET PERSIST, and the keys and certificates that clients may know.
-func KeepOwnFiles(data, replaced string) error {
+func CopyMachineFiles(data, replaced string) error {
 	if FlavorIn(replaced) != flavor.MySQL {
 		return nil
 	}
@@ -131,10 +131,10 @@ func KeepOwnFiles(data, replaced string) error {
 	return err
 }
 
-// HandOver sets the owner of all files in a restored data directory (data). It takes the owner from
+// SetOwner sets the owner of all files in a restored data directory (data). It takes the owner from
 // the subfolder mysql of the old data directory (replaced). If the subfolder does not exist and we are root,
 // the owner is the user mysql.
-func HandOver(data, replaced string) error {
+func SetOwner(data, replaced string) error {
 	uid, gid := -1, -1 // Lchown leaves an ID of -1 unchanged.
 
 	var stat unix.Stat_t

@@ -20,14 +20,16 @@ func status(name string) string {
 
 func (mariaDialect) phrases() phrases {
 	return phrases{
-		session:   commonSession + ", max_statement_time=0, idle_transaction_timeout=0, idle_readonly_transaction_timeout=0",
+		session: commonSession +
+			", max_statement_time=0, idle_transaction_timeout=0, idle_readonly_transaction_timeout=0",
 		loading:   "check_constraint_checks=0, system_versioning_alter_history=KEEP, enforce_storage_engine=NULL",
 		timeLimit: func(d time.Duration) string { return fmt.Sprintf("SET max_statement_time=%.3f", d.Seconds()) },
 
 		sources:   "SHOW ALL SLAVES STATUS",
 		replicas:  "SHOW SLAVE HOSTS",
 		logStatus: "SHOW MASTER STATUS",
-		position:  "SELECT @@gtid_binlog_pos executed_gtid_set, " + status("BINLOG_SNAPSHOT_FILE") + " file, " + status("BINLOG_SNAPSHOT_POSITION") + " position",
+		position: "SELECT @@gtid_binlog_pos executed_gtid_set, " +
+			status("BINLOG_SNAPSHOT_FILE") + " file, " + status("BINLOG_SNAPSHOT_POSITION") + " position",
 		options: `SELECT CONCAT('--loose-', REPLACE(LOWER(variable_name), '_', '-'), '=', global_value) word
 			FROM information_schema.system_variables WHERE variable_name IN (` + replayed + `)
 			UNION SELECT CONCAT('--plugin-load-add=', plugin_library) FROM information_schema.plugins WHERE plugin_status='ACTIVE'
@@ -37,7 +39,8 @@ func (mariaDialect) phrases() phrases {
 		encryptedLogs: "@@encrypt_binlog",
 		connected:     status("SLAVES_CONNECTED"),
 		everConnected: status("SLAVE_CONNECTIONS"),
-		fileOf:        "CONCAT(CAST(CONVERT(table_schema USING filename) AS BINARY), '/', CAST(CONVERT(table_name USING filename) AS BINARY))",
+		fileOf: "CONCAT(CAST(CONVERT(table_schema USING filename) AS BINARY), '/', " +
+			"CAST(CONVERT(table_name USING filename) AS BINARY))",
 
 		// Unlike a session variable, SET STATEMENT also reaches the replicas.
 		lenient:       "SET STATEMENT innodb_strict_mode=0, explicit_defaults_for_timestamp=1 FOR ",
@@ -101,11 +104,11 @@ func (mariaDialect) run(ctx context.Context, c *Conn, s script) (problem string,
 	text := "BEGIN NOT ATOMIC "
 	for _, stage := range s.stages {
 		// At the first error the handler undoes the stage, and RESIGNAL then ends the whole script.
-		handler := "DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN " + carryOn(stage.undo) + " RESIGNAL; END; "
+		handler := "DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN " + tolerantBlock(stage.undo) + " RESIGNAL; END; "
 		text += "BEGIN " + handler + block(stage.do) + " END; "
 	}
 
-	text += carryOn(s.after)
+	text += tolerantBlock(s.after)
 	if len(s.last) > 0 {
 		text += " IF @problem IS NULL THEN " + block(s.last) + "END IF;"
 	}
@@ -128,8 +131,9 @@ func block(statements []statement) string {
 	return b.String()
 }
 
-// carryOn returns a block in which a failed statement does not stop the others. Each error is appended to @problem.
-func carryOn(statements []statement) string {
+// tolerantBlock returns a block in which a failed statement does not stop the others. Each error is appended to
+// @problem.
+func tolerantBlock(statements []statement) string {
 	return `BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION BEGIN GET DIAGNOSTICS CONDITION 1 @text=MESSAGE_TEXT;
 		SET @problem=CONCAT_WS('; ', @problem, @text); END; ` + block(statements) + " END;"
 }

@@ -60,12 +60,12 @@ func (l *Load) unparkEvents(ctx context.Context, from, live *Conn) error {
 		return nil
 	}
 
-	then, err := from.eventStatus(ctx, l.Database)
+	backupStatus, err := from.eventStatus(ctx, l.Database)
 	if err != nil {
 		return err
 	}
 
-	now, err := live.eventStatus(ctx, l.Database)
+	liveStatus, err := live.eventStatus(ctx, l.Database)
 	if err != nil {
 		return err
 	}
@@ -76,7 +76,7 @@ func (l *Load) unparkEvents(ctx context.Context, from, live *Conn) error {
 	}
 
 	for i, o := range l.objects {
-		if o.kind != kindEvent || !strings.HasSuffix(then[o.name], eventParked) {
+		if o.kind != kindEvent || !strings.HasSuffix(backupStatus[o.name], eventParked) {
 			continue
 		}
 
@@ -86,9 +86,9 @@ func (l *Load) unparkEvents(ctx context.Context, from, live *Conn) error {
 		switch {
 		case slices.Contains(noted.Enabled, name):
 			clause = "ENABLE"
-		case slices.Contains(noted.Disabled, name), now[o.name] == eventDisabled:
+		case slices.Contains(noted.Disabled, name), liveStatus[o.name] == eventDisabled:
 			clause = "DISABLE"
-		case now[o.name] == eventEnabled:
+		case liveStatus[o.name] == eventEnabled:
 			clause = "ENABLE"
 		default:
 			clause = "ENABLE"

@@ -65,7 +65,7 @@ type round struct {
 func (r *round) add(ctx context.Context, c *Conn, l *Load, i int) error {
 	t := l.Tables[i]
 	staged := Table{Database: l.New, Name: t.Name, Type: t.Type}
-	empty := sqlconn.QuoteName(fmt.Sprint(waiting, i))
+	empty := sqlconn.QuoteName(fmt.Sprint(markerWaiting, i))
 
 	columns, source, err := c.columns(ctx, staged)
 	if err != nil {

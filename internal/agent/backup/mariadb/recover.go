@@ -89,11 +89,11 @@ func (l *Load) readSwitchState(ctx context.Context, c *Conn) (*switchState, erro
 	// The rename empties the staging database. In a refill the staged tables stay, and the marker shows the rename.
 	unrenamed := countTables(l.New, " IS NOT NULL")
 	if len(l.Fill) > 0 {
-		unrenamed = countTables(l.New, "="+sqlconn.QuoteString(waiting))
+		unrenamed = countTables(l.New, "="+sqlconn.QuoteString(markerWaiting))
 	}
 
-	unfilled := countTables(l.New, "="+sqlconn.QuoteString(filling))
-	old := countTables(l.Old, "<>"+sqlconn.QuoteString(definitions))
+	unfilled := countTables(l.New, "="+sqlconn.QuoteString(markerFilling))
+	old := countTables(l.Old, "<>"+sqlconn.QuoteString(definitionsTable))
 
 	r, err := c.row(ctx, "SELECT "+unrenamed+" unrenamed, "+unfilled+" unfilled, "+old+" kept"+
 		" FROM information_schema.schemata WHERE schema_name="+sqlconn.QuoteString(l.New))
@@ -123,7 +123,7 @@ func (l *Load) recover(ctx context.Context, c *Conn) (undone bool, problem strin
 		return false, "", err
 	}
 
-	if err := l.begin(ctx, c); err != nil {
+	if err := l.setUpSession(ctx, c); err != nil {
 		return false, "", err
 	}
 
@@ -138,7 +138,7 @@ func (l *Load) recover(ctx context.Context, c *Conn) (undone bool, problem strin
 		if err := l.reclose(ctx, c); err != nil {
 			return false, "", err
 		}
-		s.stages = l.fill()
+		s.stages = l.fillStages()
 	}
 
 	problem, err = l.runRecovery(ctx, c, s)

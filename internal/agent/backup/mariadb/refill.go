@@ -17,8 +17,8 @@ import (
 // also renames the marker from the first name to the second, so Recover can see how far the restore
 // got.
 const (
-	waiting = "drover_waiting"
-	filling = "drover_filling" // dropped once the tables are full
+	markerWaiting = "drover_waiting"
+	markerFilling = "drover_filling" // dropped once the tables are full
 )
 
 const placeholderColumn = "drover_is_restoring_this_table"
@@ -51,28 +51,28 @@ func (mariaDialect) planRefill(
 	ctx context.Context, c *Conn, l *Load, live []Table, objects []object, keys []foreignKey,
 ) (renames []string, err error) {
 	var locks []string
-	var creates, inserts, late []statement
+	var creates, inserts, addOwnKeys []statement
 	for i, t := range l.Tables {
 		staged := Table{Database: l.New, Name: t.Name, Type: t.Type}
-		stand := sqlconn.QuoteName(l.New, fmt.Sprint(waiting, i))
+		placeholder := sqlconn.QuoteName(l.New, fmt.Sprint(markerWaiting, i))
 
 		columns, source, err := c.columns(ctx, staged)
 		if err != nil {
 			return nil, err
 		}
 
-		if err := c.exec(ctx, string(c.placeholder(stand).Text)); err != nil {
+		if err := c.exec(ctx, string(c.placeholder(placeholder).Text)); err != nil {
 			return nil, err
 		}
 
-		renames = append(renames, stand+" TO "+t.quoted())
+		renames = append(renames, placeholder+" TO "+t.quoted())
 		locks = append(locks, t.quoted()+" WRITE")
 		l.Names = append(l.Names, t.Name)
 		l.Close = append(l.Close, c.placeholder(sqlconn.QuoteName(t.Name)))
 
-		create, own := withoutOwnKeys(t, l.creates[i])
+		create, ownKeys := withoutOwnKeys(t, l.creates[i])
 		creates = append(creates, exact(c.sql.lenient+"CREATE OR REPLACE "+create))
-		late = append(late, own...)
+		addOwnKeys = append(addOwnKeys, ownKeys...)
 
 		insert, names := insertInto(t, columns)
 		if t.stored() {
@@ -94,7 +94,7 @@ func (mariaDialect) planRefill(
 		lockTables := plain("LOCK TABLES %s", strings.Join(locks, ", "))
 
 		// The replicas get placeholders first, or an old table's foreign keys could clash with a new table's.
-		l.Fill = slices.Concat(l.Fill, []statement{lockTables}, l.Close, creates, inserts, late)
+		l.Fill = slices.Concat(l.Fill, []statement{lockTables}, l.Close, creates, inserts, addOwnKeys)
 	}
 
 	return renames, nil
@@ -136,10 +136,10 @@ func withoutOwnKeys(t Table, create string) (rest string, add []statement) {
 	return key.ReplaceAllString(create, ""), add
 }
 
-// filled returns the statements to run after a restore has refilled the live tables. They create
+// afterFill returns the statements to run after a restore has refilled the live tables. They create
 // the triggers before the tables are unlocked, so no write misses the triggers. Routines, views and
 // events can only be created after the unlock.
-func (l *Load) filled() []statement {
+func (l *Load) afterFill() []statement {
 	var locked, unlocked []statement
 	for _, o := range l.objects {
 		if o.kind == kindTrigger && !slices.Contains(l.released, o.table) {
@@ -153,16 +153,16 @@ func (l *Load) filled() []statement {
 	endFill := []statement{
 		plain("UNLOCK TABLES"),
 		logging(false),
-		plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(l.New, filling)),
+		plain("DROP TABLE IF EXISTS %s", sqlconn.QuoteName(l.New, markerFilling)),
 		logging(true),
 	}
 
 	return slices.Concat([]statement{logging(true)}, locked, endFill, l.defaults, unlocked)
 }
 
-// fill returns the stage that refills the tables in place (l.Fill), or none if the restore renames them instead. On a
-// failure, the stage closes the tables, so the site gets errors and not half of its rows.
-func (l *Load) fill() []stage {
+// fillStages returns the stage that refills the tables in place (l.Fill), or none if the restore renames them
+// instead. On a failure, the stage closes the tables, so the site gets errors and not half of its rows.
+func (l *Load) fillStages() []stage {
 	if l.Route != Refilled {
 		return nil
 	}

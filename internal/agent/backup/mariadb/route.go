@@ -49,17 +49,17 @@ func (t *Transfer) route(ctx context.Context, l *Load) (Route, error) {
 		return Renamed, fmt.Errorf("list the replicas: %w", err)
 	}
 
-	unknown := slices.ContainsFunc(connected, func(r sqlconn.Row) bool {
+	hasUnknownReplica := slices.ContainsFunc(connected, func(r sqlconn.Row) bool {
 		return !slices.Contains(t.Replicas.Plain, uint32(r.Int("server_id")))
 	})
 
 	// An earlier connection or a replication account is a sign of a replica that may come back.
-	away := r.Int("signs") > 0 && len(connected) == 0 && len(t.Replicas.Plain) == 0
+	hasAbsentReplica := r.Int("signs") > 0 && len(connected) == 0 && len(t.Replicas.Plain) == 0
 
 	switch {
 	case !filter.Logs(l.Database):
 		return Unlogged, nil
-	case !filter.Logs(l.New), t.Replicas.Filtered, unknown, away:
+	case !filter.Logs(l.New), t.Replicas.Filtered, hasUnknownReplica, hasAbsentReplica:
 		return Refilled, nil
 	}
 
@@ -69,8 +69,8 @@ func (t *Transfer) route(ctx context.Context, l *Load) (Route, error) {
 // logging returns the statement that turns the session's binary logging on or off.
 func logging(on bool) statement { return plain("SET sql_log_bin=%t", on) }
 
-// begin prepares a session for restoring tables.
-func (l *Load) begin(ctx context.Context, c *Conn) error { return c.exec(ctx, l.settings(c)...) }
+// setUpSession prepares a session for restoring tables.
+func (l *Load) setUpSession(ctx context.Context, c *Conn) error { return c.exec(ctx, l.settings(c)...) }
 
 // settings returns the statements of setUpSession. They turn foreign key checks off, so tables may come in any order.
 // They set binlog_format=ROW, so the replicas' own settings can't change the rows.

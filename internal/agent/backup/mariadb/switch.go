@@ -18,7 +18,7 @@ import (
 // even if this process is killed.
 func (t *Transfer) Switch(ctx context.Context, l *Load) error {
 	c := t.Live
-	if err := l.begin(ctx, c); err != nil {
+	if err := l.setUpSession(ctx, c); err != nil {
 		return err
 	}
 
@@ -43,7 +43,7 @@ func (t *Transfer) Switch(ctx context.Context, l *Load) error {
 	}
 
 	s := script{
-		stages: append([]stage{{do: before, undo: l.Undo}}, l.fill()...),
+		stages: append([]stage{{do: before, undo: l.Undo}}, l.fillStages()...),
 		after:  l.After,
 		last:   []statement{plain("DROP DATABASE %s", sqlconn.QuoteName(l.New))},
 	}
@@ -67,7 +67,7 @@ func (l *Load) plan(ctx context.Context, c *Conn, salvage string) (before []stat
 	objects, objectsErr := l.objectsIn(ctx, c)
 	keys, keysErr := c.foreignKeys(ctx)
 	engineErr := c.chooseEngine(ctx)
-	salvageErr := l.setAside(ctx, c, tables, salvage)
+	salvageErr := l.salvageDamaged(ctx, c, tables, salvage)
 	if err := errors.Join(tablesErr, objectsErr, keysErr, engineErr, salvageErr); err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func (l *Load) plan(ctx context.Context, c *Conn, salvage string) (before []stat
 	staging := logging(l.Route == Renamed)
 	before = []statement{staging}
 	if l.Replaced {
-		before = append(before, l.keepAside(objects)...)
+		before = append(before, l.createOld(objects)...)
 	}
 
 	// The replicas keep their own copies of the damaged tables, so these drops are never logged.
@@ -126,11 +126,11 @@ func (l *Load) renames(
 
 	if l.Route == Refilled {
 		// The marker is renamed together with the live tables, so its name shows Recover whether the rename has run.
-		marker := sqlconn.QuoteName(l.New, waiting)
+		marker := sqlconn.QuoteName(l.New, markerWaiting)
 		if err := c.exec(ctx, string(c.placeholder(marker).Text)); err != nil {
 			return nil, err
 		}
-		all = append(all, marker+" TO "+sqlconn.QuoteName(l.New, filling))
+		all = append(all, marker+" TO "+sqlconn.QuoteName(l.New, markerFilling))
 
 		placeholders, err := c.dialect.planRefill(ctx, c, l, live, objects, keys)
 		return append(all, placeholders...), err
@@ -147,7 +147,7 @@ func (l *Load) renames(
 // events and the database's collation.
 func (l *Load) finish() (all []statement) {
 	if l.Route == Refilled {
-		all = l.filled()
+		all = l.afterFill()
 	} else {
 		all = l.defaults
 		for _, o := range l.objects {
@@ -185,18 +185,18 @@ func (c *Conn) waitForTables(ctx context.Context, tables []Table) error {
 	return c.exec(ctx, "UNLOCK TABLES")
 }
 
-// definitions names the table in which a restore saves the triggers, routines, views and events
+// definitionsTable names the table in which a restore saves the triggers, routines, views and events
 // that it replaces. It is in the database that keeps the replaced tables (Load.Old).
-const definitions = "drover_definitions"
+const definitionsTable = "drover_definitions"
 
-// keepAside returns the statements that create the database l.Old, and save the objects' definitions there.
-func (l *Load) keepAside(objects []object) []statement {
+// createOld returns the statements that create the database l.Old, and save the objects' definitions there.
+func (l *Load) createOld(objects []object) []statement {
 	all := []statement{plain("CREATE DATABASE %s", sqlconn.QuoteName(l.Old))}
 	if len(objects) == 0 {
 		return all
 	}
 
-	table := sqlconn.QuoteName(l.Old, definitions)
+	table := sqlconn.QuoteName(l.Old, definitionsTable)
 	all = append(all, plain("CREATE TABLE %s (n INT PRIMARY KEY, definition LONGBLOB)", table))
 	for i, o := range objects {
 		all = append(all, plain("INSERT INTO %s VALUES (%d, X'%x')", table, i, o.create.Text))

@@ -130,7 +130,7 @@ func (t *Transfer) Stage(
 		return err
 	}
 
-	if err := l.begin(ctx, t.Live); err != nil {
+	if err := l.setUpSession(ctx, t.Live); err != nil {
 		return err
 	}
 

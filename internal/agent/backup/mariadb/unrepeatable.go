@@ -13,7 +13,9 @@ var (
 	// unrepeatable matches the calls whose result a binary log in the format STATEMENT does not record.
 	unrepeatable = lazy.Compile(`\b(?:(sysdate|random_bytes|load_file)\s*\(|(uuid(?:_short|_v4|_v7)?|sys_guid|(?:session_|system_)?user|found_rows|row_count)\s*\(\s*\))`)
 	// A text that has none of these words needs no closer look.
-	unrepeatableWords = []string{"uuid", "sys_guid", "sysdate", "random_bytes", "load_file", "user", "found_rows", "row_count"}
+	unrepeatableWords = []string{
+		"uuid", "sys_guid", "sysdate", "random_bytes", "load_file", "user", "found_rows", "row_count",
+	}
 	// notCode matches strings, also one that is cut short, quoted names and comments.
 	notCode = lazy.Compile(`(?s)'(?:[^'\\]|\\.)*(?:'|\\?$)|"(?:[^"\\]|\\.)*(?:"|\\?$)|/\*[^!].*?\*/|` + "`[^`]*`")
 )

@@ -25,13 +25,13 @@ type Journal struct {
 // Stage creates the staging folder in which to build the replacement for the path target, and
 // records it in the journal. root is the backed-up folder that is or contains target.
 func (j *Journal) Stage(target, root string) (*Stage, error) {
-	at, err := place(target, root)
+	parent, err := stagingParent(target, root)
 	if err != nil {
 		return nil, err
 	}
 
 	name := Prefix + time.Now().Format("20060102-150405-") + strings.ToLower(rand.Text()[:4])
-	s := &Stage{Folder: archive.Text(filepath.Join(at, name)), Target: archive.Text(target)}
+	s := &Stage{Folder: archive.Text(filepath.Join(parent, name)), Target: archive.Text(target)}
 
 	// The journal names the folder before the folder exists, so a crash leaves nothing that Recover can't find.
 	j.Stages = append(j.Stages, s)
@@ -87,7 +87,7 @@ func Recover(path string) error {
 
 	var begun []*Stage
 	for _, s := range j.Stages {
-		if j.Committed && s.begun() {
+		if j.Committed && s.hasBegun() {
 			begun = append(begun, s)
 			continue
 		}
@@ -101,8 +101,8 @@ func Recover(path string) error {
 	return j.finish()
 }
 
-// begun reports whether the staged data has begun to replace the live file or folder.
-func (s *Stage) begun() bool {
+// hasBegun reports whether the staged data has begun to replace the live file or folder.
+func (s *Stage) hasBegun() bool {
 	if !exists(s.Old()) {
 		return false
 	}

@@ -44,11 +44,11 @@ func Check(target string) error {
 	return err
 }
 
-// place returns the folder in which to create the staging folder for target. Normally it is the
+// stagingParent returns the folder in which to create the staging folder for target. Normally it is the
 // parent of the backed-up folder (root), so that the web server does not serve the staged files. If
 // target is on a mount below that parent, the result is the mount point, because a rename can't
 // cross mounts.
-func place(target, root string) (string, error) {
+func stagingParent(target, root string) (string, error) {
 	mounts, err := mountPoints()
 	if err := errors.Join(err, Check(target)); err != nil {
 		return "", err
@@ -131,7 +131,7 @@ func (s *Stage) Plan(built string, carry []string) error {
 			return err
 		}
 	} else {
-		s.add(s.Old(), s.Old(), target)
+		s.addMove(s.Old(), s.Old(), target)
 	}
 
 	for _, path := range carry {
@@ -142,7 +142,7 @@ func (s *Stage) Plan(built string, carry []string) error {
 		fitsNewData := exists(filepath.Dir(inOld)) && !exists(inOld)
 		isStagingFolder := strings.HasPrefix(path, Prefix)
 		if fitsNewData && !isStagingFolder {
-			s.add(live, inOld, live)
+			s.addMove(live, inOld, live)
 		}
 	}
 
@@ -162,22 +162,22 @@ func (s *Stage) planMountPoint() error {
 
 		stays := strings.HasPrefix(e.Name(), Prefix) || e.Name() == "lost+found"
 		if !exists(inOld) && !stays {
-			s.add(live, live, inOld)
+			s.addMove(live, live, inOld)
 		}
 	}
 
 	// Each new entry moves in, in exchange for any live entry of the same name.
 	for _, e := range builtEntries {
 		built := filepath.Join(s.Old(), e.Name())
-		s.add(built, built, filepath.Join(target, e.Name()))
+		s.addMove(built, built, filepath.Join(target, e.Name()))
 	}
 
 	return errors.Join(liveErr, builtErr)
 }
 
-// add appends a rename to the plan, if the file exists. current is the file's path at planning time, and from is
+// addMove appends a rename to the plan, if the file exists. current is the file's path at planning time, and from is
 // its path when the rename runs.
-func (s *Stage) add(current, from, to string) {
+func (s *Stage) addMove(current, from, to string) {
 	var stat unix.Stat_t
 	if err := unix.Lstat(current, &stat); err != nil {
 		return
