@@ -141,8 +141,12 @@ func (r *Roster) settle(old Roster) error {
 		}
 
 		for j, other := range r.Machines {
-			if i != j &&
-				(m.ID == other.ID || strings.EqualFold(m.Name, other.Name) || m.Address == other.Address || m.SigningKey.Equal(other.SigningKey)) {
+			if i == j {
+				continue
+			}
+
+			sameName := m.ID == other.ID || strings.EqualFold(m.Name, other.Name)
+			if sameName || m.Address == other.Address || m.SigningKey.Equal(other.SigningKey) {
 				return fmt.Errorf("%s has the name, address or key of %s (%s)", m.Name, other.Name, other.ID)
 			}
 		}

@@ -91,7 +91,9 @@ func (s *Session) Identify(state tls.ConnectionState) (Machine, error) {
 	m, err := s.current().roster.member(c.Subject.CommonName)
 	// A former director still has the CA's key, so the roster's key decides. Only a removed machine
 	// is known by the CA alone.
-	if err == nil && !m.SigningKey.Equal(keyOf(c)) || err != nil && !s.certified(c) {
+	hasWrongKey := err == nil && !m.SigningKey.Equal(keyOf(c))
+	isUnknown := err != nil && !s.certified(c)
+	if hasWrongKey || isUnknown {
 		return Machine{}, ErrStranger
 	}
 

@@ -210,7 +210,8 @@ func askExisting(s *site.Site, contacts []*contact, ask func(Question) error) er
 
 	if !s.From.IsValid() {
 		q := Question{Text: "The server that runs the site", Flag: "--from", Accept: into(&s.From, site.ParseAddress)}
-		if running := slices.DeleteFunc(slices.Clone(contacts), func(c *contact) bool { return len(c.facts.Database.Databases) == 0 }); len(running) == 1 {
+		hasNoDatabase := func(c *contact) bool { return len(c.facts.Database.Databases) == 0 }
+		if running := slices.DeleteFunc(slices.Clone(contacts), hasNoDatabase); len(running) == 1 {
 			q.Default = running[0].Address.String()
 		}
 

@@ -45,11 +45,12 @@ func (r *Run) storeNote() string {
 	old := r.before.With(site.Backup)
 	next := r.Site.With(site.Backup)
 	days := r.Site.AppendOnly
+	isAppendOnly := days != nil && *days > 0
 	switch {
 	case len(next) == 0:
 	case days == nil && len(old) > 0 && old[0].Name != next[0].Name:
 		return "The new repository on " + next[0].Name + " is not append-only. To make it so, add the line: append_only 30d"
-	case days != nil && *days > 0 && (next[0].Has(site.Web) || next[0].Has(site.Database)):
+	case isAppendOnly && (next[0].Has(site.Web) || next[0].Has(site.Database)):
 		return next[0].Name + " stores the backups and also serves the site. Root there can erase them despite append_only. " +
 			"Give the role backup to a machine that has no other role."
 	}

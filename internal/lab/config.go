@@ -180,7 +180,8 @@ func (c Config) complete() (Config, error) {
 	if c.Server != Builtin && c.Server != Nginx {
 		return c, fmt.Errorf("%w: server %q: expected drover or nginx", ErrConfig, c.Server)
 	}
-	if c.Active && (c.Mode == NAT || c.Layout == OneArm || c.Directors < 1 || c.Directors > MaxActive) {
+	unfitForActive := c.Mode == NAT || c.Layout == OneArm || c.Directors < 1 || c.Directors > MaxActive
+	if c.Active && unfitForActive {
 		return c, fmt.Errorf("%w: active directors: expected 1 to %d, a router, and dr, tun or fnat",
 			ErrConfig, MaxActive)
 	}

@@ -17,7 +17,8 @@ func (l *Lab) rebootHook(node string) string {
 // meantime.
 func (l *Lab) Reboot(ctx context.Context, node string, pid int) error {
 	return l.changeServer(node, func() error {
-		if !slices.ContainsFunc(l.processes, func(p Process) bool { return p.Node == node && p.PID == pid && p.Alive() }) {
+		isBootScript := func(p Process) bool { return p.Node == node && p.PID == pid && p.Alive() }
+		if !slices.ContainsFunc(l.processes, isBootScript) {
 			return nil
 		}
 

@@ -69,7 +69,8 @@ func (l *Lab) masters() map[netip.Addr][]string {
 
 		for _, vip := range l.Topology.VIPs {
 			const lo = 1 // a director that is a server too has the VIP there
-			if slices.ContainsFunc(addresses, func(a netlink.Addr) bool { return a.LinkIndex != lo && a.IP.Equal(vip.AsSlice()) }) {
+			isVIP := func(a netlink.Addr) bool { return a.LinkIndex != lo && a.IP.Equal(vip.AsSlice()) }
+			if slices.ContainsFunc(addresses, isVIP) {
 				masters[vip] = append(masters[vip], node)
 			}
 		}

@@ -35,7 +35,8 @@ func (s *Site) candidate(c *catalog.Catalog, kind catalog.Kind, reduced bool) *c
 		if b.Unreadable != nil {
 			return exists(s.memory(b.ID))
 		}
-		return b.Server == s.Name && b.Reduced() == reduced && (kind == catalog.Incremental || b.Kind == catalog.Full)
+		kindFits := kind == catalog.Incremental || b.Kind == catalog.Full
+		return b.Server == s.Name && b.Reduced() == reduced && kindFits
 	})
 }
 

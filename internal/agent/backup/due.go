@@ -30,11 +30,8 @@ func (s *scheduler) dueKind(info mariadb.Info, lacks catalog.Lacks) catalog.Kind
 
 // hasCurrentLogs reports whether this server (info) archives binary logs that have the site's newest commits.
 func (s *scheduler) hasCurrentLogs(info mariadb.Info) bool {
-	return s.MariaDB != nil &&
-		s.MariaDB.LogsEvery != 0 &&
-		info.Logs != "" &&
-		!info.Closed &&
-		(!info.Replica || s.fresh(info))
+	archives := s.MariaDB != nil && s.MariaDB.LogsEvery != 0 && info.Logs != ""
+	return archives && !info.Closed && (!info.Replica || s.fresh(info))
 }
 
 // promotedSince reports whether there was a failover or a switchover after a backup of the database
@@ -100,7 +97,8 @@ func (s *scheduler) lastVerify(me Server, partial bool) time.Time {
 		return b.Check.Hashed
 	}
 
-	if b := s.catalog.Newest(func(b *catalog.Backup) bool { return b.Partial == partial && !passed(b).IsZero() }); b != nil {
+	hasPassed := func(b *catalog.Backup) bool { return b.Partial == partial && !passed(b).IsZero() }
+	if b := s.catalog.Newest(hasPassed); b != nil {
 		return passed(b)
 	}
 

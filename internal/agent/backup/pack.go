@@ -38,7 +38,7 @@ func (r *run) pack(ctx context.Context, lastAttempt bool) error {
 	case err == nil:
 	case filesErr != nil && !errors.Is(err, mariadb.ErrRenamed): // probably the repository is at fault
 		return fmt.Errorf("back up the files: %w", filesErr)
-	case m.Files == nil || ctx.Err() != nil || errors.Is(err, mariadb.ErrRenamed) && !lastAttempt:
+	case m.Files == nil, ctx.Err() != nil, errors.Is(err, mariadb.ErrRenamed) && !lastAttempt:
 		return fmt.Errorf("back up %s: %w", r.server.Flavor, err)
 	default:
 		r.lose(catalog.NoDatabase, "", "the database is not backed up", err)

@@ -78,14 +78,17 @@ func (s *scheduler) turn(ctx context.Context) error {
 
 	// After a start of the whole site, the other server's agent may not have written its note yet.
 	// And file sync may not have connected yet.
-	alone := len(servers) == 1 &&
-		(me.Role == Primary && info.Replicas > 0 || me.Role == StaleReplica || me.Role == NoDatabase)
+	expectsPeer := me.Role == Primary && info.Replicas > 0 || me.Role == StaleReplica || me.Role == NoDatabase
+	alone := len(servers) == 1 && expectsPeer
 	if time.Since(s.started) < s.Takeover && (alone || me.StaleFiles) {
 		return nil
 	}
 
-	mine := servers[0].Name == me.Name || me.Failing && servers[0].Failing && (!me.StaleFiles || servers[0].StaleFiles)
-	if s.dueKind(info, nil) != "" && s.backups.ready() && (mine || s.hasReplaced(me, servers[0], info)) {
+	bothFail := me.Failing && servers[0].Failing
+	filesAsFresh := !me.StaleFiles || servers[0].StaleFiles
+	mine := servers[0].Name == me.Name || bothFail && filesAsFresh
+	isDue := s.dueKind(info, nil) != "" && s.backups.ready()
+	if isDue && (mine || s.hasReplaced(me, servers[0], info)) {
 		s.backups.note(s.do(ctx, taskBackup, func() error { return s.backUp(ctx, info, servers[0].Name == me.Name) }), s.Takeover, time.Hour)
 	}
 

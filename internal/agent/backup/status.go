@@ -99,7 +99,8 @@ func reach(c *catalog.Catalog, index binlog.Index) (from, until time.Time) {
 func (c *Config) next(have *catalog.Catalog, now time.Time, fits func(*catalog.Backup) bool) (next *Job) {
 	for i, when := range []schedule.When{c.Full, c.Differential, c.Incremental} {
 		var last time.Time
-		if b := have.Newest(func(b *catalog.Backup) bool { return fits(b) && slices.Contains(catalog.Kinds[:i+1], b.Kind) }); b != nil {
+		countsAsKind := func(b *catalog.Backup) bool { return fits(b) && slices.Contains(catalog.Kinds[:i+1], b.Kind) }
+		if b := have.Newest(countsAsKind); b != nil {
 			last = b.Started.In(now.Location())
 		}
 

@@ -157,8 +157,8 @@ func (c *checkup) run(leaks []realserver.Leak) {
 		c.arp(leaks)
 
 		for _, vip := range c.addresses() {
-			if !slices.ContainsFunc(c.VIPs, func(at netip.AddrPort) bool { return at.Addr() == vip && c.redirected(at) }) ||
-				c.facts.has(vip) {
+			isRedirected := func(at netip.AddrPort) bool { return at.Addr() == vip && c.redirected(at) }
+			if !slices.ContainsFunc(c.VIPs, isRedirected) || c.facts.has(vip) {
 				c.address(vip)
 			}
 		}

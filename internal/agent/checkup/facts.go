@@ -58,7 +58,8 @@ func (d *device) forKubernetes() bool {
 
 // unpacks reports whether a tunnel device can take a VIP's packets out of their tunnel.
 func (d *device) unpacks(vip netip.Addr) bool {
-	return d.tunnel && d.up && (d.kind != "ipip" || vip.Is4()) && (d.name != "sit0" || vip.Is6())
+	carriesFamily := (d.kind != "ipip" || vip.Is4()) && (d.name != "sit0" || vip.Is6())
+	return d.tunnel && d.up && carriesFamily
 }
 
 func (d *device) has(addr netip.Addr) bool {

@@ -23,7 +23,8 @@ type listener struct{ netip.AddrPort }
 
 // accepts reports whether the socket gets the packets for an address. One on [::] is taken to accept IPv4 too.
 func (l listener) accepts(addr netip.Addr) bool {
-	return l.Addr() == addr || l.Addr().IsUnspecified() && (l.Addr().Is6() || addr.Is4())
+	coversFamily := l.Addr().Is6() || addr.Is4()
+	return l.Addr() == addr || l.Addr().IsUnspecified() && coversFamily
 }
 
 // readListeners reads /proc, because asking by netlink would load the module tcp_diag.
@@ -91,8 +92,8 @@ func (c *checkup) listeners(vip netip.AddrPort) {
 	}
 
 	for _, port := range webPorts {
-		if slices.ContainsFunc(c.facts.listeners, func(l listener) bool { return l.Port() == port && !l.Addr().IsLoopback() }) &&
-			c.Mode != NAT {
+		servesPort := func(l listener) bool { return l.Port() == port && !l.Addr().IsLoopback() }
+		if slices.ContainsFunc(c.facts.listeners, servesPort) && c.Mode != NAT {
 			c.port(netip.AddrPortFrom(vip.Addr(), port))
 		}
 	}
@@ -117,7 +118,9 @@ func (c *checkup) port(vip netip.AddrPort) {
 		if l.Port() != vip.Port() {
 			continue
 		}
-		if c.Mode == NAT && !l.Addr().IsLoopback() || c.Mode != NAT && l.accepts(vip.Addr()) {
+		servesNAT := c.Mode == NAT && !l.Addr().IsLoopback()
+		servesVIP := c.Mode != NAT && l.accepts(vip.Addr())
+		if servesNAT || servesVIP {
 			return
 		}
 

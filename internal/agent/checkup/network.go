@@ -40,7 +40,8 @@ func (c *checkup) tunnel() {
 	}
 
 	tunnels := ends(vips[at])
-	if own := slices.DeleteFunc(slices.Clone(tunnels), func(d device) bool { return !slices.ContainsFunc(vips, d.has) }); len(own) > 0 {
+	hasNoVIP := func(d device) bool { return !slices.ContainsFunc(vips, d.has) }
+	if own := slices.DeleteFunc(slices.Clone(tunnels), hasNoVIP); len(own) > 0 {
 		tunnels = own // the others may serve something else
 	}
 

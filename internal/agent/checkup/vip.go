@@ -101,7 +101,8 @@ func (c *checkup) address(vip netip.Addr) {
 					"command":   command,
 				})
 
-				if !slices.ContainsFunc(d.addresses, func(o netip.Prefix) bool { return o != p && o.Masked() == p.Masked() }) { // secondaries go with it
+				sharesSubnet := func(o netip.Prefix) bool { return o != p && o.Masked() == p.Masked() }
+				if !slices.ContainsFunc(d.addresses, sharesSubnet) { // secondaries go with it
 					c.offer(command, func() error { return replaceAddress(d.name, p, single) })
 				}
 			}

@@ -95,9 +95,10 @@ func (s *sender) round(ctx context.Context) error {
 	}
 
 	failure := s.failure()
-	if full || news && failure == nil || time.Since(s.pinged) > replica.CanaryEvery {
+	canProve := (full || news) && failure == nil
+	if full || canProve || time.Since(s.pinged) > replica.CanaryEvery {
 		var arrived proof
-		if (full || news) && failure == nil {
+		if canProve {
 			arrived = s.prove(canary)
 		}
 
@@ -105,7 +106,7 @@ func (s *sender) round(ctx context.Context) error {
 			return err
 		}
 
-		if (full || news) && failure == nil {
+		if canProve {
 			s.update(func() {
 				s.arrived = canary
 				s.took = time.Since(canary)
@@ -143,10 +144,9 @@ func (s *sender) compare() error {
 	var differ, unknown []string
 	for _, o := range ours {
 		t := theirs[o.Path]
-		if o.Entry != t.Entry ||
-			o.Link != t.Link ||
-			s.tree.Merge && o.Version != t.Version ||
-			s.tree.Shared && o.Record != t.Record {
+		versionDiffers := s.tree.Merge && o.Version != t.Version
+		recordDiffers := s.tree.Shared && o.Record != t.Record
+		if o.Entry != t.Entry || o.Link != t.Link || versionDiffers || recordDiffers {
 			differ = append(differ, o.Path)
 		}
 
@@ -229,7 +229,8 @@ func (l *link) failure() error {
 
 	var first string
 	for name, reason := range l.failed {
-		if first == "" || reason != waiting && (name < first || l.failed[first] == waiting) {
+		goesFirst := reason != waiting && (name < first || l.failed[first] == waiting)
+		if first == "" || goesFirst {
 			first = name
 		}
 	}

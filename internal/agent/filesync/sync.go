@@ -69,7 +69,11 @@ func (t *tree) sync(ctx context.Context, links []*link, meter *progress.Meter) (
 	scanned := make(chan error, 1)
 	go func() { scanned <- t.replica.Scan() }()
 
-	if err := t.poll(ctx, func() bool { relay(meter, t.self, t.replica.Status().Scan); return len(scanned) > 0 }); err != nil {
+	scanEnded := func() bool {
+		relay(meter, t.self, t.replica.Status().Scan)
+		return len(scanned) > 0
+	}
+	if err := t.poll(ctx, scanEnded); err != nil {
 		return nil, err
 	}
 

@@ -93,7 +93,8 @@ func (p *part) Set(s settings) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if p.settings.socket != "" && (s.socket != p.settings.socket || s.group != p.settings.group) && len(p.moved) == 0 {
+	socketChanged := s.socket != p.settings.socket || s.group != p.settings.group
+	if p.settings.socket != "" && socketChanged && len(p.moved) == 0 {
 		p.moved <- struct{}{}
 	}
 

@@ -162,7 +162,8 @@ func (m *member) moveMachine(ctx context.Context, which cluster.Machine, to neti
 			which.Name, which.Address.Addr())
 	}
 
-	if _, err := m.session.ChangeRoster(ctx, func(r *cluster.Roster) error { return readdress(r, which.ID, to) }); err != nil {
+	move := func(r *cluster.Roster) error { return readdress(r, which.ID, to) }
+	if _, err := m.session.ChangeRoster(ctx, move); err != nil {
 		return err
 	}
 

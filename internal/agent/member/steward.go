@@ -74,7 +74,8 @@ func (m *member) take(ctx context.Context, step census.Step) (err error) {
 		}
 
 		_, err = m.session.ChangeRoster(ctx, func(r *cluster.Roster) error {
-			if i := slices.IndexFunc(r.Machines, func(o cluster.Machine) bool { return o.ID == step.Machine.ID }); i >= 0 {
+			isStepMachine := func(o cluster.Machine) bool { return o.ID == step.Machine.ID }
+			if i := slices.IndexFunc(r.Machines, isStepMachine); i >= 0 {
 				r.Machines[i].Voter = step.Action == census.Appoint
 			}
 			return nil

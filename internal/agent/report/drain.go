@@ -169,7 +169,9 @@ func (d *drain) progress(r route) *wire.DrainProgress {
 	for vip, copies := range reported.Copies {
 		known := d.emptied[service{vip, r.to}] == d.id
 		for other, a := range d.askers {
-			known = known || other.to == r.to && d.confirmedBy(a) && slices.Contains(a.Drain.Forwards, vip)
+			if other.to == r.to && d.confirmedBy(a) && slices.Contains(a.Drain.Forwards, vip) {
+				known = true
+			}
 		}
 
 		if known {

@@ -214,7 +214,8 @@ func (r *draft) addDatabase(s *wire.DatabaseStatus) {
 
 	for i, p := range s.Problems {
 		code := status.DatabaseAtRisk
-		if i == 0 && s.Primary != "" && (s.Writes == mariadb.WritesStopped || s.Writes == mariadb.WritesWaiting) { // the primary's comes first
+		writesBlocked := s.Writes == mariadb.WritesStopped || s.Writes == mariadb.WritesWaiting
+		if i == 0 && s.Primary != "" && writesBlocked { // the primary's problem comes first
 			code = status.DatabaseStopped
 		}
 		if p.Server == "this server" {

@@ -127,8 +127,10 @@ func (o Order) String() string {
 
 // Validate checks the form of an order. Its error is a *control.Error.
 func (o Order) Validate() error {
+	deletionsOrFailover := o.Deletions != nil || o.Failover != nil
+	switchoverOrRestore := o.Switchover != nil || o.Restore != nil
 	switch {
-	case o.Deletions != nil && o.Failover != nil, (o.Deletions != nil || o.Failover != nil) && (o.Switchover != nil || o.Restore != nil):
+	case o.Deletions != nil && o.Failover != nil, deletionsOrFailover && switchoverOrRestore:
 		return control.Invalid("", "expected only one order")
 	case o.Failover != nil:
 		return validName("to", o.Failover.To)

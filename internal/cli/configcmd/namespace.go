@@ -28,7 +28,8 @@ func checkInNamespace(env *ui.Env, c *config.Config, running *director.Running) 
 
 	r := &plan.Restart{}
 	at := syntax.Position{File: c.File, Line: 1}
-	if i := slices.IndexFunc(c.NewEffects(), func(e parse.NewEffect) bool { return e.Keyword == "net_namespace" }); i >= 0 {
+	isNamespace := func(e parse.NewEffect) bool { return e.Keyword == "net_namespace" }
+	if i := slices.IndexFunc(c.NewEffects(), isNamespace); i >= 0 {
 		at = c.NewEffects()[i].At
 	}
 

@@ -87,8 +87,10 @@ func (f *loadFlags) finish(cmd *cobra.Command, url string) error {
 	percent, err := strconv.ParseFloat(number, 64)
 	f.target.Errors = percent / 100
 
+	inRange := percent >= 0 && percent < 100
+	lacksPercentSign := !isPercent && percent != 0
 	switch {
-	case err != nil || !(percent >= 0 && percent < 100) || !isPercent && percent != 0: // 0.01 could mean 1%
+	case err != nil || !inRange || lacksPercentSign: // 0.01 could mean 1%
 		return fmt.Errorf("--max-errors %q: expected a percentage below 100%%, such as 0.5%%", f.maxErrors)
 	case given("max-latency") && f.target.Latency <= 0:
 		return errors.New("--max-latency: expected more than 0, such as 200ms")

@@ -46,7 +46,8 @@ If init fails, it restores the old settings.`,
 				return err
 			}
 
-			if err := m.print(plan, func(g *mariadbPage) { g.plan(&plan, &m.config) }); err != nil || plan.Done || o.DryRun {
+			render := func(g *mariadbPage) { g.plan(&plan, &m.config) }
+			if err := m.print(plan, render); err != nil || plan.Done || o.DryRun {
 				return err
 			}
 

@@ -62,7 +62,9 @@ a configuration that can't be used.`,
   drover proxy --listen 127.0.0.1:8080 --to 127.0.0.1:9001,127.0.0.1:9002`,
 		Args: usage.NoSubcommand,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if (cmd.Flags().Changed("use-file") || f.checksOnly) && (f.listen != "" || f.to != nil) {
+			usesFile := cmd.Flags().Changed("use-file") || f.checksOnly
+			isQuick := f.listen != "" || f.to != nil
+			if usesFile && isQuick {
 				return usage.Errorf("expected either -f FILE, or --listen with --to")
 			}
 			return runProxy(cmd.Context(), env, &f)

@@ -40,8 +40,9 @@ func quickProxy(listen string, to []string) (*model.Config, error) {
 		if !ok || host == "" || port == 0 {
 			return nil, usage.Errorf("--to %q: expected HOST:PORT, such as 192.0.2.11:80 or [2001:db8::11]:80", server)
 		}
-		if port == listenPort &&
-			(host == listenHost || listenHost == "" && slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, host)) {
+		isLoopback := slices.Contains([]string{"localhost", "127.0.0.1", "::1"}, host)
+		isOwnHost := host == listenHost || listenHost == "" && isLoopback
+		if port == listenPort && isOwnHost {
 			return nil, usage.Errorf("--to %q: expected a server, and this is the proxy's own address", server)
 		}
 
@@ -68,5 +69,6 @@ func hostAndPort(address string) (host string, port uint16, ok bool) {
 
 	n, err := strconv.ParseUint(digits, 10, 16)
 	_, notIP := netip.ParseAddr(host)
-	return host, uint16(n), err == nil && (host == "" || notIP == nil || dnsName.MatchString(host))
+	validHost := host == "" || notIP == nil || dnsName.MatchString(host)
+	return host, uint16(n), err == nil && validHost
 }

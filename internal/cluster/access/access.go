@@ -81,7 +81,8 @@ func (p *Policy) Check(ctx context.Context, id string, data voter.Data, request 
 
 // KeepsBackups reports whether a machine saves the state: voters and directors do, and all machines of a small cluster.
 func KeepsBackups(r cluster.Roster, m cluster.Machine) bool {
-	return len(r.Endpoints) == 0 && (m.Voter || m.Has(cluster.Director) || len(r.Machines) <= 3)
+	isSmall := len(r.Machines) <= 3
+	return len(r.Endpoints) == 0 && (m.Voter || m.Has(cluster.Director) || isSmall)
 }
 
 func require(allowed bool) error {
@@ -92,7 +93,8 @@ func require(allowed bool) error {
 }
 
 func (p *Policy) checkGrant(ctx context.Context, c caller, data voter.Data, r *pb.LeaseGrantRequest) error {
-	if r.GetID() == 0 || r.GetTTL() > maxDatabaseLease || r.GetTTL() > maxLease && !MayFailOver(c.roster, c.Machine) {
+	tooLong := r.GetTTL() > maxDatabaseLease || r.GetTTL() > maxLease && !MayFailOver(c.roster, c.Machine)
+	if r.GetID() == 0 || tooLong {
 		return errUnused
 	}
 

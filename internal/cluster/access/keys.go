@@ -53,8 +53,8 @@ func (c caller) rightTo(key string) right {
 // MayFailOver reports whether a machine may write the keys of a database's failover. A cluster without the role
 // database has copied the secret by hand, so any server may have it. The user's own etcd knows no roles.
 func MayFailOver(r cluster.Roster, m cluster.Machine) bool {
-	return m.Has(cluster.Database) || m.Has(cluster.Director) || len(r.Endpoints) > 0 ||
-		m.Has(cluster.Server) && len(r.With(cluster.Database)) == 0
+	mayHaveSecret := m.Has(cluster.Server) && len(r.With(cluster.Database)) == 0
+	return m.Has(cluster.Database) || m.Has(cluster.Director) || len(r.Endpoints) > 0 || mayHaveSecret
 }
 
 // checkRead checks a range in etcd's form: an empty end means one key, and the end "\x00" means all later keys.
@@ -65,7 +65,8 @@ func (c caller) checkRead(key, end []byte) error {
 	}
 
 	for _, prefix := range private {
-		if strings.HasPrefix(from, prefix) || from < prefix && (to > prefix || to == "\x00") {
+		reachesIntoPrefix := from < prefix && (to > prefix || to == "\x00")
+		if strings.HasPrefix(from, prefix) || reachesIntoPrefix {
 			return fmt.Errorf("only a director may read the keys below %s", prefix)
 		}
 	}

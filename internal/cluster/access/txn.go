@@ -57,7 +57,8 @@ func (r right) allows(w write) bool {
 	if r == document {
 		return w.put != nil && w.put.GetLease() == 0
 	}
-	return r != none && w.size() <= maxWrite && (r != leased || w.put == nil || w.put.GetLease() != 0)
+	leaseFits := r != leased || w.put == nil || w.put.GetLease() != 0
+	return r != none && w.size() <= maxWrite && leaseFits
 }
 
 // writesOf returns the writes of t. It fails unless t has the form of a store.Txn, with reads and

@@ -31,16 +31,16 @@ func Collect(c status.Cluster, out chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, value float64, labels ...string) {
 		out <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, value, labels...)
 	}
-	one := map[bool]float64{true: 1}
-	gauge(quorumMetric, one[c.Quorum])
-	gauge(pausedMetric, one[c.Paused])
+
+	gauge(quorumMetric, oneIf(c.Quorum))
+	gauge(pausedMetric, oneIf(c.Paused))
 
 	for _, m := range c.Members {
 		if c.Quorum {
-			gauge(presentMetric, one[m.Present], m.Name)
+			gauge(presentMetric, oneIf(m.Present), m.Name)
 		}
 		if m.Vote != "" {
-			gauge(voterMetric, one[m.Vote == status.VoteLeader || m.Vote == status.VoteVoter], m.Name)
+			gauge(voterMetric, oneIf(m.Vote == status.VoteLeader || m.Vote == status.VoteVoter), m.Name)
 		}
 		if !m.Certificate.IsZero() {
 			gauge(certificateMetric, float64(m.Certificate.Unix()), m.Name)
@@ -49,4 +49,11 @@ func Collect(c status.Cluster, out chan<- prometheus.Metric) {
 			gauge(backupMetric, float64(m.Backup.Unix()), m.Name)
 		}
 	}
+}
+
+func oneIf(b bool) float64 {
+	if b {
+		return 1
+	}
+	return 0
 }

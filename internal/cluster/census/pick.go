@@ -47,7 +47,11 @@ func Pick(r cluster.Roster, present map[string]Presence) []cluster.Machine {
 
 	n := voterCount(len(candidates), r.Voters)
 	if n == 1 { // the only voter must be one that runs
-		if i := slices.IndexFunc(candidates, func(m cluster.Machine) bool { _, there := present[m.ID]; return there }); i > 0 {
+		isPresent := func(m cluster.Machine) bool {
+			_, there := present[m.ID]
+			return there
+		}
+		if i := slices.IndexFunc(candidates, isPresent); i > 0 {
 			return candidates[i : i+1]
 		}
 	}

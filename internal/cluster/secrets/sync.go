@@ -123,7 +123,8 @@ func Sync(ctx context.Context, s *cluster.Session, dir string) ([]State, error) 
 		}
 
 		l := look(s, k, dir)
-		if has(self, k.makers) && (l.Status == OnlyHere || l.Status == "" && k.always) {
+		needsSharing := l.Status == OnlyHere || l.Status == "" && k.always
+		if has(self, k.makers) && needsSharing {
 			attempt(func() error { return l.share(ctx, s, dir) })
 		}
 

@@ -140,5 +140,10 @@ func (v Version) follows(old Version) bool {
 		return v.Era > old.Era
 	}
 	gap := v.Serial - old.Serial
-	return gap > 0 && (old.Serial == 0 || gap > int64(len(v.Ancestors)) || v.Ancestors[gap-1] == old.Hash)
+	if gap <= 0 {
+		return false
+	}
+
+	cannotCompare := old.Serial == 0 || gap > int64(len(v.Ancestors))
+	return cannotCompare || v.Ancestors[gap-1] == old.Hash
 }

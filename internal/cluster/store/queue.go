@@ -29,7 +29,8 @@ func Holders(s State) []Holder {
 	var all []Holder
 	for _, v := range s.Values {
 		slash := strings.LastIndexByte(v.Key, '/')
-		if slash < 0 || len(v.Data) == 0 || (v.Data[0] != markShared && v.Data[0] != markExclusive) {
+		hasMark := len(v.Data) > 0 && (v.Data[0] == markShared || v.Data[0] == markExclusive)
+		if slash < 0 || !hasMark {
 			continue
 		}
 

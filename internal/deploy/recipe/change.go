@@ -82,8 +82,9 @@ func (r *recipe) checkLeaving(c Change) error {
 		}
 
 		for _, role := range []site.Role{site.Director, site.Web, site.Database} {
+			roleRemains := len(r.With(role)) > 0 || role == site.Web && len(r.Servers) > 0
 			switch {
-			case !l.Has(role) || len(r.With(role)) > 0 || role == site.Web && len(r.Servers) > 0:
+			case !l.Has(role) || roleRemains:
 			case l.Answers:
 				return fmt.Errorf("%s is the last machine with the role %s: add its successor and apply, before you delete its line", l.Name, role)
 			default:

@@ -30,7 +30,8 @@ func (r *recipe) checkWords() error {
 	}
 
 	for _, word := range words {
-		if i := strings.IndexFunc(word, func(c rune) bool { return c <= ' ' || strings.ContainsRune(`"'\$#!{};<>`, c) }); i >= 0 {
+		isSpecial := func(c rune) bool { return c <= ' ' || strings.ContainsRune(`"'\$#!{};<>`, c) }
+		if i := strings.IndexFunc(word, isSpecial); i >= 0 {
 			return fmt.Errorf("%q: deploy can't write %q into a configuration file", word, word[i])
 		}
 	}

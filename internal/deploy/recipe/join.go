@@ -26,8 +26,9 @@ func (r *recipe) SettingsFolders() string {
 // another release of Debian would not fit.
 func (r *recipe) copyModel(m site.Machine) []plan.Task {
 	model := r.model()
-	if m.Name == model.Name ||
-		r.App != site.Existing && (!r.applied || r.facts[m.Name].Release != r.facts[model.Name].Release) {
+	otherRelease := r.facts[m.Name].Release != r.facts[model.Name].Release
+	keepsOwnSettings := r.App != site.Existing && (!r.applied || otherRelease)
+	if m.Name == model.Name || keepsOwnSettings {
 		return nil
 	}
 

@@ -66,7 +66,8 @@ func (r *recipe) phpSettings(m site.Machine) plan.Task {
 	names := slices.Sorted(maps.Keys(r.PHP))
 	for _, name := range names {
 		value := r.PHP[name]
-		if value != "" && !bareValue.MatchString(value) || name == "session.cookie_samesite" && value != "" { // a bare None means empty
+		needsQuotes := !bareValue.MatchString(value) || name == "session.cookie_samesite" // a bare None means empty
+		if value != "" && needsQuotes {
 			value = "'" + value + "'"
 		}
 		content += name + " = " + value + "\n"

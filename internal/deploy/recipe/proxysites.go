@@ -19,7 +19,8 @@ type proxySite struct {
 // certificate from a file stay, and port 80 does what it did.
 func (v view) ProxySites() (all []proxySite) {
 	var fromFile []string
-	if v.HTTPS != "" && v.HTTPS != acme || v.Transition && v.has("site.pem", "site.key")(v.Self) {
+	httpsFromFile := v.HTTPS != "" && v.HTTPS != acme
+	if httpsFromFile || v.Transition && v.has("site.pem", "site.key")(v.Self) {
 		fromFile = []string{"/etc/drover/site.pem /etc/drover/site.key"}
 	}
 

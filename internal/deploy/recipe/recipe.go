@@ -136,10 +136,11 @@ func (r *recipe) isNew(m site.Machine) bool { return !r.isOld(m) }
 func SameMachines(s site.Site, facts survey.Machines) bool {
 	return !slices.ContainsFunc(s.Machines, func(m site.Machine) bool {
 		f := facts[m.Name]
+		pendingDiffers := f.Pending != nil && len(f.Pending.Machines) != len(s.Machines)
 		return f.Applied == nil ||
 			f.MovedFrom.IsValid() ||
 			len(f.Applied.Machines) != len(s.Machines) ||
-			f.Pending != nil && len(f.Pending.Machines) != len(s.Machines)
+			pendingDiffers
 	})
 }
 

@@ -136,7 +136,8 @@ func (c *checker) ports() {
 	}
 
 	for _, port := range slices.Sorted(maps.Keys(allowed)) {
-		if i := slices.IndexFunc(c.Listeners, func(l Listener) bool { return l.Port == port && !slices.Contains(allowed[port], l.Program) }); i >= 0 {
+		isInTheWay := func(l Listener) bool { return l.Port == port && !slices.Contains(allowed[port], l.Program) }
+		if i := slices.IndexFunc(c.Listeners, isInTheWay); i >= 0 {
 			c.stop("ports", "%q listens on TCP port %d, which the site needs for %s. Stop it, or move it.",
 				c.Listeners[i].Program, port, allowed[port][0])
 		}

@@ -30,7 +30,8 @@ func Needed(s site.Site, m site.Machine, all Machines) (targets []netip.AddrPort
 		if s.App != site.None && m.Has(site.Director) && other.Has(site.Web) {
 			ports = append(ports, 80)
 		}
-		if s.App != site.None && (m.Has(site.Director) || m.Has(site.Database)) && other.Has(site.Database) {
+		usesDatabase := m.Has(site.Director) || m.Has(site.Database)
+		if s.App != site.None && usesDatabase && other.Has(site.Database) {
 			ports = append(ports, 3306)
 		}
 

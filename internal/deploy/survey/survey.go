@@ -254,10 +254,8 @@ func (f Facts) Holds(address netip.Addr) bool {
 func (f Facts) Address6(vip netip.Addr) (own netip.Prefix) {
 	for _, a := range f.Addresses6 {
 		p := a.Prefix
-		if a.Interface == f.Interface &&
-			p.Contains(vip) &&
-			p.Addr() != vip &&
-			(!own.IsValid() || p.Addr().Less(own.Addr())) {
+		isLowest := !own.IsValid() || p.Addr().Less(own.Addr())
+		if a.Interface == f.Interface && p.Contains(vip) && p.Addr() != vip && isLowest {
 			own = p
 		}
 	}

@@ -56,7 +56,8 @@ func (s Site) boot(ctx context.Context, steps []Step, repository fs.FS, begin fu
 	}
 
 	if repository != nil {
-		if err := put(s.Machine(lab.Servers[0]), repository, func(path string) string { return oldRepository + "/" + path }); err != nil {
+		destination := func(path string) string { return oldRepository + "/" + path }
+		if err := put(s.Machine(lab.Servers[0]), repository, destination); err != nil {
 			return fmt.Errorf("copy the repository to %s: %w", lab.Servers[0], err)
 		}
 	}

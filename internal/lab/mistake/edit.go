@@ -88,7 +88,8 @@ func reload(ctx context.Context, l *lab.Lab, node string) error {
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(current.Status().Processes, func(p lab.ProcessStatus) bool { return p.Node == node && p.Alive }) {
+	runsOnNode := func(p lab.ProcessStatus) bool { return p.Node == node && p.Alive }
+	if !slices.ContainsFunc(current.Status().Processes, runsOnNode) {
 		return nil
 	}
 

@@ -123,11 +123,23 @@ func (c *Catalog) parent(b *Backup) (*Backup, error) {
 	switch {
 	case p == nil || p.ID >= b.ID:
 		return nil, fmt.Errorf("the base %s of %s is missing", b.Parent, b.ID)
-	case p.Unreadable == nil && (b.Files != nil && p.Files == nil || b.Database != nil && (p.Database == nil || p.Database.ToLSN != b.Database.FromLSN)):
+	case p.Unreadable == nil && !b.continues(p):
 		return nil, fmt.Errorf("%s does not begin where its base %s ends", b.ID, p.ID)
 	}
 
 	return p, nil
+}
+
+// continues reports whether base has each part that b has, and its database ends at the LSN where b's begins.
+func (b *Backup) continues(base *Backup) bool {
+	if b.Files != nil && base.Files == nil {
+		return false
+	}
+	if b.Database == nil {
+		return true
+	}
+
+	return base.Database != nil && base.Database.ToLSN == b.Database.FromLSN
 }
 
 // Chain returns b and its bases, oldest first. With an error, it returns the part of the chain that it found.

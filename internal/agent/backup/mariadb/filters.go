@@ -78,9 +78,8 @@ func (c *Conn) filters(ctx context.Context) (f Filters, err error) {
 
 	for _, source := range sources {
 		for name, value := range source {
-			if strings.HasPrefix(name, "replicate_") &&
-				(strings.HasSuffix(name, "_db") || strings.HasSuffix(name, "_table")) &&
-				value != "" {
+			namesObjects := strings.HasSuffix(name, "_db") || strings.HasSuffix(name, "_table")
+			if strings.HasPrefix(name, "replicate_") && namesObjects && value != "" {
 				if f.Replicate == nil {
 					f.Replicate = map[string][]string{}
 				}

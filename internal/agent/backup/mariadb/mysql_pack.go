@@ -167,7 +167,8 @@ func (k *cloning) otherEngines(cloned []Table) (found bool, err error) {
 		if k.snapshot.Time.IsZero() {
 			return false, fmt.Errorf("%s table %q can only be copied under a lock, and %s", t.Engine, t, k.doubt)
 		}
-		if !slices.ContainsFunc(k.snapshot.Tables, func(now Table) bool { return now.is(t) && now.Engine == t.Engine }) {
+		isSameTable := func(now Table) bool { return now.is(t) && now.Engine == t.Engine }
+		if !slices.ContainsFunc(k.snapshot.Tables, isSameTable) {
 			return false, ErrRenamed
 		}
 

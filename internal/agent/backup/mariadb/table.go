@@ -78,7 +78,8 @@ func (c *Conn) storedTables(ctx context.Context) ([]Table, error) {
 func fileName(name string) string {
 	var b strings.Builder
 	for _, r := range name {
-		if r == '_' || r <= unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r)) {
+		isAlphanumeric := r <= unicode.MaxASCII && (unicode.IsLetter(r) || unicode.IsDigit(r))
+		if r == '_' || isAlphanumeric {
 			b.WriteRune(r)
 		} else {
 			fmt.Fprintf(&b, "@%04x", r)

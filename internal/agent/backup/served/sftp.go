@@ -43,7 +43,8 @@ func (f *Folder) Serve(conn io.ReadWriteCloser, prune func(request string) []byt
 // and .ssh or .bashrc if the repository is the account's home.
 func (s session) name(path string) (string, error) {
 	name, err := filepath.Rel(s.root.Name(), path)
-	if err != nil || !fs.ValidPath(name) || name != "." && strings.Contains("/"+name, "/.") {
+	isHidden := name != "." && strings.Contains("/"+name, "/.")
+	if err != nil || !fs.ValidPath(name) || isHidden {
 		return "", errDenied
 	}
 	return name, nil

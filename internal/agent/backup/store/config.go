@@ -65,7 +65,9 @@ func Parse(text string) (Config, error) {
 		return Config{}, fmt.Errorf("%q: expected a port from 1 to 65535", text)
 	}
 
-	if scheme == "ssh" && hasFolder || scheme == "s3" && u.User == nil && u.Port() == "" {
+	isSSH := scheme == "ssh" && hasFolder
+	isS3 := scheme == "s3" && u.User == nil && u.Port() == ""
+	if isSSH || isS3 {
 		return Config{Scheme: scheme, User: u.User.Username(), Host: u.Host, Path: path.Clean("/" + folder)}, nil
 	}
 
@@ -151,15 +153,18 @@ func (c Config) check() error {
 
 func (c Config) endpoint() (*url.URL, error) {
 	u, err := url.Parse(c.Endpoint)
-	if err != nil ||
-		u.Scheme != "https" && u.Scheme != "http" ||
-		u.Host == "" ||
-		u.User != nil ||
-		strings.Trim(u.Path, "/") != "" {
+	if err != nil || !isBareHTTPHost(u) {
 		return nil, errors.New("endpoint: expected https://HOST or https://HOST:PORT, without a bucket")
 	}
 
 	return u, nil
+}
+
+// isBareHTTPHost reports whether u is an HTTP or HTTPS URL with a host, and without a user or a path.
+func isBareHTTPHost(u *url.URL) bool {
+	isHTTP := u.Scheme == "https" || u.Scheme == "http"
+	hasPath := strings.Trim(u.Path, "/") != ""
+	return isHTTP && u.Host != "" && u.User == nil && !hasPath
 }
 
 // Open connects to the Store that c describes. ctx applies only to this call. If a connection stalls or breaks later,

@@ -47,7 +47,8 @@ func openS3(ctx context.Context, c Config, t timeouts) (Store, error) {
 	// Wrong keys or a wrong bucket show here, not after the first gigabytes.
 	err = b.connect(ctx, endpoint, keys, c.BucketLookup)
 	refusal := s3Error(err)
-	if refusal.StatusCode != 0 && (c.BucketLookup == "" || c.BucketLookup == lookupAuto) && !isAddress(endpoint) {
+	isAutoLookup := c.BucketLookup == "" || c.BucketLookup == lookupAuto
+	if refusal.StatusCode != 0 && isAutoLookup && !isAddress(endpoint) {
 		if b.connect(ctx, endpoint, keys, lookupHost) == nil && b.isInHost(ctx) {
 			return b, nil
 		}

@@ -132,7 +132,8 @@ func (m Manifest) inherit(base Manifest, folder, listing string) error {
 
 		path := folder + "/" + name[1:]
 		old, known := base[path]
-		if _, have := m[path]; have || !known || name[0] != 'N' && old.Mode.IsDir() != (name[0] == 'D') {
+		typeChanged := name[0] != 'N' && old.Mode.IsDir() != (name[0] == 'D')
+		if _, have := m[path]; have || !known || typeChanged {
 			continue
 		}
 

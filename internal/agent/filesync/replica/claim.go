@@ -130,7 +130,8 @@ func (r *Replica) HandOver(to string, generation uint64) error {
 		}
 
 		v.scan()
-		if len(v.drift) > 0 || !v.rules.Merge && (len(v.changed) > 0 || v.generation != generation) {
+		treeChanged := len(v.changed) > 0 || v.generation != generation
+		if len(v.drift) > 0 || !v.rules.Merge && treeChanged {
 			return ErrBusy
 		}
 

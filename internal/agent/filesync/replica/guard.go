@@ -95,13 +95,15 @@ func (v *visit) decideDeletions() error {
 
 	// An empty tree may be a wrong disk. A shared tree has its own check for that, and its users
 	// may delete their last file.
-	emptied := v.present == 0 && (gone+l.young > v.rules.FreeDeletes || gone > 0 && !v.rules.Shared)
+	lossCounts := gone+l.young > v.rules.FreeDeletes || gone > 0 && !v.rules.Shared
+	emptied := v.present == 0 && lossCounts
 	if emptied {
 		gone += l.young
 	}
 
 	total := max(v.before, gone) + earlier
-	if !emptied && (gone == 0 || !v.rules.tooMany(gone+earlier, total)) && !v.staysPaused(gone) {
+	withinLimit := !emptied && (gone == 0 || !v.rules.tooMany(gone+earlier, total))
+	if withinLimit && !v.staysPaused(gone) {
 		return v.passOn(l)
 	}
 

@@ -71,7 +71,8 @@ func (r *Replica) Expect(from Sender, offers []Offer) (*Delivery, error) {
 			}
 
 			coming[o.Path] = o.Entry
-			if o.Link != "" && coming[o.Link] == o.Entry || v.linkFor(o) != nil || v.reusable(n, o) {
+			linksToComing := o.Link != "" && coming[o.Link] == o.Entry
+			if linksToComing || v.linkFor(o) != nil || v.reusable(n, o) {
 				continue
 			}
 

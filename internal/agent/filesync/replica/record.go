@@ -133,7 +133,8 @@ func onlyTime(a, b disk.Entry) bool {
 // extended attributes. It ignores a folder's mtime, which changes whenever a name in the folder
 // does.
 func onlyAttributes(a, b disk.Entry) bool {
-	return a.Kind != disk.Gone && a.SameData(b) && (a.Kind == disk.Folder || a.Mtime == b.Mtime)
+	timeMatches := a.Kind == disk.Folder || a.Mtime == b.Mtime
+	return a.Kind != disk.Gone && a.SameData(b) && timeMatches
 }
 
 // counts returns 1 if e counts as a file, and 0 for a folder or a missing path.

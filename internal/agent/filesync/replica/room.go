@@ -44,7 +44,13 @@ func (v *visit) makeRoom(size int64, device uint64, reason Reason) error {
 	}
 
 	fits := func() bool { return v.trashed-v.inherited()+size <= limit }
-	if size > limit || !v.evict(fits) && (reason == Overwritten || !v.recountTrash() || !v.evict(fits)) {
+	freeSpace := func() bool {
+		if v.evict(fits) {
+			return true
+		}
+		return reason != Overwritten && v.recountTrash() && v.evict(fits)
+	}
+	if size > limit || !freeSpace() {
 		return fmt.Errorf("the trash on %s is full: raise trash_size, or delete folders in %s", v.self, v.trashFolder())
 	}
 

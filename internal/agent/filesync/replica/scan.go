@@ -92,7 +92,10 @@ type walk struct {
 }
 
 func (w *walk) enter(name string, change watch.Change) {
-	if w.seen[name] || w.ctx.Err() != nil || w.rules.Excludes(name) || w.changes != nil && w.watcher.Writing(name) {
+	if w.seen[name] || w.ctx.Err() != nil || w.rules.Excludes(name) {
+		return
+	}
+	if w.changes != nil && w.watcher.Writing(name) {
 		return
 	}
 

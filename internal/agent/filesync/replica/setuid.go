@@ -16,8 +16,9 @@ var ErrSetuid = errors.New("setuid or setgid: run chmod ug-s, or see allow_setui
 
 // refuses reports whether e is a file with a setuid or setgid bit that this server does not allow.
 func (r *Rules) refuses(e disk.Entry) bool {
-	return e.Kind == disk.File && (e.Mode&unix.S_ISUID != 0 && !slices.Contains(r.AllowSetuid, e.UID) ||
-		e.Mode&unix.S_ISGID != 0 && !slices.Contains(r.AllowSetgid, e.GID))
+	badSetuid := e.Mode&unix.S_ISUID != 0 && !slices.Contains(r.AllowSetuid, e.UID)
+	badSetgid := e.Mode&unix.S_ISGID != 0 && !slices.Contains(r.AllowSetgid, e.GID)
+	return e.Kind == disk.File && (badSetuid || badSetgid)
 }
 
 // Refused walks the tree, and returns the files that a server with these rules would not accept. It

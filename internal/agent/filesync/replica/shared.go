@@ -147,7 +147,8 @@ func (v *visit) scanNewFolder() error {
 		}
 	}
 
-	if v.state.Expiry != (Expiry{}) && (first || doubt != "" && doubt != powerCut || !v.rules.Shared) { // the files may be from a backup
+	mayBeRestored := first || doubt != "" && doubt != powerCut
+	if v.state.Expiry != (Expiry{}) && (mayBeRestored || !v.rules.Shared) {
 		if err := v.store(func(s *state) { s.Expiry = Expiry{} }); err != nil {
 			return err
 		}

@@ -61,14 +61,20 @@ func (r *Replica) warn(job string, err error) bool {
 		return false
 	}
 
-	if r.warnings[job] == "" &&
-		r.ctx.Err() == nil &&
-		(len(r.warnings) < mostWarnings || job == watching || strings.HasPrefix(job, reading) && r.unchecked() == "") {
+	if r.warnings[job] == "" && r.ctx.Err() == nil && r.hasRoomToWarn(job) {
 		r.warnings[job] = fmt.Sprintf("can't %s: %v", disk.Text(job), err)
 		r.emit("FAILED", slog.LevelWarn, "%s", r.warnings[job])
 	}
 
 	return true
+}
+
+// hasRoomToWarn reports whether a warning about job is within mostWarnings, or exempt from that limit.
+func (r *Replica) hasRoomToWarn(job string) bool {
+	if len(r.warnings) < mostWarnings || job == watching {
+		return true
+	}
+	return strings.HasPrefix(job, reading) && r.unchecked() == ""
 }
 
 func (r *Replica) emit(state string, level slog.Level, format string, args ...any) {

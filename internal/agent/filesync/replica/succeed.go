@@ -62,11 +62,12 @@ func (r *Replica) Rejoined(from Sender) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	if !r.state.Deposed ||
-		!from.isOrigin() ||
-		r.admit(from) != nil ||
-		!r.caughtUp ||
-		len(r.drift) > 0 && !r.rules.Keep {
+	if !r.state.Deposed || !from.isOrigin() || r.admit(from) != nil {
+		return nil
+	}
+
+	hasDriftToUndo := len(r.drift) > 0 && !r.rules.Keep
+	if !r.caughtUp || hasDriftToUndo {
 		return nil
 	}
 

@@ -9,8 +9,10 @@ import (
 
 // check rejects an offer that is malformed, or names a path outside the tree.
 func (o Offer) check() error {
+	badLink := o.Link != "" && !disk.ValidPath(o.Link)
+	replacesTop := o.Path == disk.Top && o.Kind != disk.Folder
 	switch {
-	case !disk.ValidPath(o.Path) || o.Link != "" && !disk.ValidPath(o.Link) || o.Path == disk.Top && o.Kind != disk.Folder:
+	case !disk.ValidPath(o.Path) || badLink || replacesTop:
 		return errors.New("not a path inside the tree")
 	case o.Kind > disk.FIFO || o.Size < 0 || o.Mode > 0o7777 || o.UID == noID || o.GID == noID:
 		return errors.New("not a valid file")
@@ -62,7 +64,10 @@ func (v *visit) takes(from Sender, o Offer) (*node, error) {
 // servers send changes (Merge), only a missing link counts and an extra one does not: two servers that link
 // and split the same file would never stop.
 func (v *visit) linksDiffer(n *node, o Offer) bool {
-	if o.Kind != disk.File || o.Entry != n.have || n.drifts() || v.rules.Merge && n.Newer(o.Record) {
+	if o.Kind != disk.File || o.Entry != n.have || n.drifts() {
+		return false
+	}
+	if v.rules.Merge && n.Newer(o.Record) {
 		return false
 	}
 
@@ -88,5 +93,10 @@ func (v *visit) linkFor(o Offer) *node {
 
 // reusable reports whether setting attributes is enough to make n match the offer, without affecting another hard link.
 func (v *visit) reusable(n *node, o Offer) bool {
-	return n.have.SameData(o.Entry) && (len(v.links(n)) < 2 || n.have == o.Entry && v.firstLink(n) == "")
+	if !n.have.SameData(o.Entry) {
+		return false
+	}
+
+	hasOneName := len(v.links(n)) < 2
+	return hasOneName || n.have == o.Entry && v.firstLink(n) == ""
 }

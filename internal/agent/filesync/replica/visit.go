@@ -91,8 +91,9 @@ func (r *Replica) open() (*disk.Root, error) {
 	}
 
 	top := r.node(disk.Top)
-	if r.isOrigin() && !r.rules.Shared ||
-		top.Kind == disk.Folder && (r.lostAt.IsZero() || time.Since(r.lostAt) < swapTime) {
+	isOnlySource := r.isOrigin() && !r.rules.Shared
+	mayBeSwapping := top.Kind == disk.Folder && (r.lostAt.IsZero() || time.Since(r.lostAt) < swapTime)
+	if isOnlySource || mayBeSwapping {
 		return nil, fmt.Errorf("%s does not exist on %s", r.rules.Path, r.self)
 	}
 
