@@ -7,8 +7,7 @@ import (
 	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
-// useTimeZone makes local times agree with those of date(1), whatever form TZ has. It must run
-// before any goroutine starts.
+// useTimeZone makes local times agree with date(1), whatever form TZ has. It must run before any goroutine starts.
 func useTimeZone() {
 	if tz := os.Getenv("TZ"); tz != "" {
 		time.Local, errTimeZone = walltime.Zone(tz)

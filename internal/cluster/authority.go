@@ -67,7 +67,7 @@ func keyOf(c *x509.Certificate) ed25519.PublicKey {
 	return key
 }
 
-// issue returns a certificate for m. It names no roles: those are in the roster.
+// issue returns a certificate for m. The roles are in the roster, and not in the certificate.
 func issue(authority *x509.Certificate, key ed25519.PrivateKey, m Machine) ([]byte, error) {
 	now := time.Now()
 	return x509.CreateCertificate(rand.Reader, &x509.Certificate{

@@ -87,7 +87,7 @@ func damaged(path string) error {
 	return fmt.Errorf("%s is damaged: restore it, or delete its folder and join again with --replace", path)
 }
 
-// install makes folder that of a new member. It trusts w.
+// install sets up folder for a new member. It trusts w.
 func install(folder string, self identity, w Welcome) error {
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return err
@@ -165,9 +165,8 @@ func Wipe(folder string) error {
 	return err
 }
 
-// EtcdFolder returns the folder of etcd's data for a generation of the cluster. Only that of the
-// roster's generation is used, so a machine that was away during a recovery never runs its old
-// data.
+// EtcdFolder returns the folder of etcd's data for a generation of the cluster. Only the folder of the roster's
+// generation is used, so a machine that was away during a recovery never runs its old data.
 func EtcdFolder(folder string, generation int) string {
 	return filepath.Join(folder, "etcd", strconv.Itoa(generation))
 }

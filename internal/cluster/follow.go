@@ -79,8 +79,8 @@ func (s *Session) changes(ctx context.Context) iter.Seq[struct{}] {
 	}
 }
 
-// watchStore keeps all documents on disk up to date, also those that nothing reads here: any member can then put them
-// back.
+// watchStore keeps all documents on disk up to date, also the documents that nothing reads here: any member can then
+// put them back.
 func (s *Session) watchStore(ctx context.Context) {
 	for state := range s.store.Watch(ctx, documentPrefix) {
 		if !s.stillMember() {

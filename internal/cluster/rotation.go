@@ -93,7 +93,7 @@ func (s *Session) AdvanceAuthority(ctx context.Context, from Rotation) error {
 
 	list := roster.Authorities.Certificates
 	switch from.Step {
-	case Idle: // the key is stored before the roster names it, and beside that of a command that may be quicker
+	case Idle: // the key is stored before the roster names it, and beside the key of a command that may be quicker
 		ca, fresh, err := newAuthority(s.self.Cluster)
 		if err == nil {
 			_, err = s.write(ctx, authorityName, slices.Concat(keys.Data, fresh.Seed()), keys, []Role{Director})

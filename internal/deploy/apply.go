@@ -148,7 +148,8 @@ func (r *Run) survey(ctx context.Context, d *host.Dialer, o Options) (err error)
 	return err
 }
 
-// lock locks the machines in the order of their addresses, so that of two runs that start together, one goes on.
+// lock locks the machines in the order of their addresses. If two runs start together, one run therefore gets all the
+// locks.
 func (r *Run) lock(ctx context.Context, waiting func(string)) error {
 	var locked []string
 	for _, c := range slices.SortedFunc(slices.Values(r.contacts), func(a, b *contact) int { return a.Address.Compare(b.Address) }) {
@@ -206,7 +207,8 @@ func (r *Run) checkFolder() {
 	}
 }
 
-// installTasks returns the tasks that install Drover: on machines that are not in the site yet, and on those that are.
+// installTasks returns the tasks that install Drover: on machines that are not in the site yet, and on machines that
+// are.
 func (r *Run) installTasks(sources map[string]source, p Program) (install, upgrade []plan.Task) {
 	for _, m := range r.Site.Machines {
 		f := r.Facts[m.Name]

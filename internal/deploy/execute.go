@@ -38,7 +38,7 @@ func (r *Run) Apply(ctx context.Context) (err error) {
 	return cmp.Or(r.engine.Run(ctx, r.last), r.missed)
 }
 
-// setUp runs all tasks, not only those in Needed: one may need to run again after another has.
+// setUp runs all tasks, not only the tasks in Needed: a task may need to run again after another has.
 func (r *Run) setUp(ctx context.Context) error {
 	if err := r.record(ctx, "pending"); err != nil {
 		return err

@@ -140,7 +140,7 @@ func ranBefore(m site.Machine, facts survey.Machines) bool {
 	return false
 }
 
-// record stores the site on its machines, as that of a run that has begun ("pending") or ended ("applied").
+// record stores the site on its machines, and notes whether the run has begun ("pending") or ended ("applied").
 func (r *Run) record(ctx context.Context, as string) error {
 	s := r.Site
 	s.Serial = r.before.Serial + 1
@@ -166,7 +166,7 @@ func (r *Run) record(ctx context.Context, as string) error {
 	return r.everywhere(ctx, "store the site's record", script)
 }
 
-// recorded reports whether every machine has the site as that of a complete run.
+// recorded reports whether every machine has recorded the site as the result of a complete run.
 func (r *Run) recorded() bool {
 	s := r.Site
 	s.Serial = r.before.Serial

@@ -175,7 +175,7 @@ func assignRoles(s site.Site, directors, servers []string) (machines []site.Mach
 	return machines
 }
 
-// findAddress sets the machine's address: the one on the VIP's segment, preferably that of its destination.
+// findAddress sets the machine's address: the one on the VIP's segment, preferably the address of its destination.
 func (c *contact) findAddress(vip netip.Addr) error {
 	typed, _ := netip.ParseAddr(c.SSH[strings.LastIndex(c.SSH, "@")+1:])
 	var near, far netip.Addr

@@ -137,8 +137,8 @@ func PrepareTestAlerts(ctx context.Context, d *host.Dialer, s site.Site, o Optio
 	return r, r.inspect(ctx, o)
 }
 
-// PrepareRemove plans to take the site off its machines. It leaves out those that don't answer, and
-// Apply then fails at its end.
+// PrepareRemove plans to take the site off its machines. It leaves out the machines that don't answer, and Apply then
+// fails at its end.
 func PrepareRemove(ctx context.Context, d *host.Dialer, s site.Site, o Options) (*Run, error) {
 	r := &Run{Site: s}
 	v, err := Visit(ctx, d, s)

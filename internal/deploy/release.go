@@ -151,7 +151,7 @@ func (r *Run) checkUnshared(ctx context.Context, x *recipe.Releaser, want Releas
 		lost.count, strings.Join(lost.places, "\n  "), ErrStopped)
 }
 
-// lostFiles takes names that end with NUL, and counts those that a folder lacks.
+// lostFiles takes names that end with NUL, and counts the names that a folder lacks.
 type lostFiles struct {
 	folder string
 	rest   []byte

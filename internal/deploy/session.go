@@ -16,7 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
-// A Session is a login to those of a site's machines that answer. It locks nothing.
+// A Session is a login to a site's machines that answer. It locks nothing.
 type Session struct {
 	Site     site.Site // with the names of all machines
 	contacts []*contact

@@ -72,7 +72,7 @@ func (v *Session) Status(ctx context.Context) Status {
 	_ = plan.Each(v.contacts, func(i int, c *contact) error {
 		script := statusScript
 		if applied := c.facts.Applied; applied != nil {
-			m, _ := applied.At(c.Address) // with the roles that it has, and not those in the file
+			m, _ := applied.At(c.Address) // with the roles that it has, and not the roles in the file
 			script += "(\n" + recipe.ProblemsScript(*applied, facts, m) + ") 2>&1 | sed 's/^/problem /'"
 		}
 

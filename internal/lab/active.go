@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 )
 
-// MaxActive is the most directors in a lab with Config.Active. Their host numbers end below those
-// of client and servers.
+// MaxActive is the most directors in a lab with Config.Active. Their host numbers end below the numbers of client and
+// servers.
 const MaxActive = 8
 
 // planActive names the directors. If the layout leaves the back network unused, the VIPs come from

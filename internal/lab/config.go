@@ -110,9 +110,8 @@ type Config struct {
 	Directors int `json:"directors"`
 	// Active makes up to MaxActive directors, for package fleet to configure and start. No director holds the VIPs.
 	Active bool `json:"active,omitempty"`
-	// Keepalived is the path of a keepalived.conf that `drover director` keeps on each director;
-	// empty: there is none. Two directors read those of its lines too that begin with "@director1"
-	// or "@director2".
+	// Keepalived is the path of a keepalived.conf that `drover director` keeps on each director; empty: there is none.
+	// Two directors also read the lines that begin with "@director1" or "@director2".
 	Keepalived string `json:"keepalived,omitempty"`
 	// OwnVRRP says that Keepalived has the virtual routers of two directors. Without, the lab makes them.
 	OwnVRRP bool `json:"own_vrrp,omitempty"`

@@ -38,7 +38,7 @@ func (h helper) stop() error {
 	return h.Process.stop()
 }
 
-// A Console tells how to reach a director's console from the host.
+// A Console says how to reach a director's console from the host.
 type Console struct {
 	Node        string `json:"node"`
 	URL         string `json:"url"`

@@ -22,7 +22,7 @@ type LAMP struct {
 	Bare bool `json:"bare,omitempty"`
 }
 
-// maxBare is the most servers that a bare lab has: those of the largest tested site, and a spare.
+// maxBare is the most servers that a bare lab has: enough for the largest tested site, and a spare.
 const maxBare = 6
 
 // Release returns the Debian that the machines run.

@@ -20,7 +20,7 @@ type Status struct {
 	Missing []string `json:"missing"`
 	// Stopped nodes have no process since StopServer.
 	Stopped []string `json:"stopped,omitempty"`
-	// Masters has, for each VIP, those of two directors that hold it. It is nil for a user who may not look.
+	// Masters has, for each VIP, which of the two directors hold it. It is nil for a user who may not look.
 	Masters map[netip.Addr][]string `json:"masters,omitempty"`
 }
 

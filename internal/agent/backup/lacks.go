@@ -35,9 +35,9 @@ func (r *run) lose(kind catalog.LackKind, path, reason string, err error) {
 	}
 }
 
-// inspect marks the backup as incomplete for losses that cause no error, such as a missing mount or
-// a shrunken folder. old holds the expected sizes and mounts; inspect also records those that the
-// next backup should expect.
+// inspect marks the backup as incomplete for losses that cause no error, such as a missing mount or a shrunken folder.
+// old holds the expected sizes and mounts; inspect also records the sizes and mounts that the next backup should
+// expect.
 func (r *run) inspect(old catalog.Baseline) error {
 	mounts, err := tree.Mounts()
 	if err != nil {

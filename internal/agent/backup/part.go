@@ -146,7 +146,8 @@ func (p *part) loop(ctx context.Context, task string, begin func(*Site) turn) {
 	}
 }
 
-// beat returns how often each agent writes its heartbeat record to the repository and reads those of the other agents.
+// beat returns how often each agent writes its heartbeat record to the repository and reads the records of the other
+// agents.
 func (c *Config) beat() time.Duration { return c.Takeover / 6 }
 
 // report records a task's result, and emits an event when the task starts to fail or recovers. Every failed backup or

@@ -143,7 +143,7 @@ func (r *run) checkTables(expected int) int {
 	return r.tables
 }
 
-// siteTables counts tables without Drover's own, such as those that a restore has set aside.
+// siteTables counts tables without Drover's own, such as the tables that a restore has set aside.
 func siteTables(tables []mariadb.Table) (n int) {
 	for _, t := range tables {
 		if !wire.IsDroverDatabase(t.Database) {

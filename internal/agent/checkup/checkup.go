@@ -36,7 +36,7 @@ type checkup struct {
 	facts    *facts
 	report   *examine.Report
 	guessed  bool // no operator has said that these are VIPs, so nothing is repaired
-	recorded bool // the VIPs are those that the agent or "drover realserver" has set up
+	recorded bool // the agent or "drover realserver" has set up the VIPs
 	unpacks  bool // Drover's program is meant to take packets out of tunnels
 	refused  int  // how many ports lack a listener
 

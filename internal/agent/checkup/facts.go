@@ -121,7 +121,8 @@ func rpFilterOf(name string) int {
 	return n
 }
 
-// readDefaultRoutes lists those of all routing tables, because a rule may route the VIP's replies by another table.
+// readDefaultRoutes lists the default routes of all routing tables, because a rule may route the VIP's replies by
+// another table.
 func readDefaultRoutes() (all []defaultRoute, err error) {
 	for _, family := range []int{netlink.FAMILY_V4, netlink.FAMILY_V6} {
 		routes, err := rtnl.Routes(family, &netlink.Route{Table: unix.RT_TABLE_UNSPEC}, netlink.RT_FILTER_TABLE)
@@ -145,9 +146,8 @@ func readDefaultRoutes() (all []defaultRoute, err error) {
 	return all, nil
 }
 
-// defaultsInForce returns the default routes that the kernel prefers in each table: those with the
-// lowest metric. Routes for half of all addresses, with which VPNs override a default route, go
-// first.
+// defaultsInForce returns the default routes that the kernel prefers in each table: the routes with the lowest metric.
+// Routes for half of all addresses, with which VPNs override a default route, go first.
 func defaultsInForce(routes []netlink.Route) []netlink.Route {
 	length := func(r netlink.Route) (bits int) {
 		if r.Dst != nil {

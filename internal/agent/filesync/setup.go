@@ -20,7 +20,8 @@ type Setup struct {
 	Drover string          // how to run drover on the others, such as "sudo drover"
 }
 
-// SetUp is one server's result of the exchange of SSH keys: its own keys, and what it did with those of the others.
+// SetUp is one server's result of the exchange of SSH keys: its own keys, and what it did with the other servers'
+// keys.
 type SetUp struct {
 	Card
 	Trusted []Trusted `json:"trusted,omitempty"`

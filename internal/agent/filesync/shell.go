@@ -12,7 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// This file finds Drover's output in that of an SSH session, where the login shell may have printed before it.
+// This file finds Drover's output in the output of an SSH session, where the login shell may have printed before it.
 
 // A replyReader reads the replies of a session.
 type replyReader struct {

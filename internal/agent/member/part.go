@@ -27,7 +27,7 @@ import (
 // Name is the name of the part, and of its block in drover.conf.
 const Name = "cluster"
 
-// Kind describes the part. version is that of the program.
+// Kind describes the part. version is the program's version.
 func Kind(version string, director DirectorStatus) daemon.Kind {
 	return daemon.NewKind(Name, "keep this machine in a cluster; drover cluster init and join write it", keywords, Defaults, (*Settings).check,
 		func(h daemon.Host) daemon.Part[Settings] {

@@ -95,8 +95,8 @@ func unseat(ctx context.Context, s *cluster.Session, m cluster.Machine) error {
 	return nil
 }
 
-// Unconfirmed asks every other member whether it has revoked the ID, and returns the names of those that don't confirm
-// it. It waits for those that answer, and does not use etcd.
+// Unconfirmed asks every other member whether it has revoked the ID, and returns the names of the members that don't
+// confirm it. It waits for the members that answer, and does not use etcd.
 func Unconfirmed(ctx context.Context, s *cluster.Session, id string) []string {
 	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
 	defer cancel()

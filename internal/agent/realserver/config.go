@@ -18,7 +18,7 @@ type Tunnel string
 const (
 	None   Tunnel = "none"   // nothing: direct routing, which has no tunnel
 	XDP    Tunnel = "xdp"    // Drover's program, at XDP or TC: IPIP, GUE and GRE, without a module
-	Kernel Tunnel = "kernel" // the kernel's tunnel devices, those that it has
+	Kernel Tunnel = "kernel" // whichever tunnel devices the kernel has
 )
 
 // Config is the desired state of a real server.

@@ -65,7 +65,7 @@ func (p tcProgram) place(folder string, i pins.Interface) (pins.Placement, error
 	return pins.FindTC(p.hook, p.pin(folder))
 }
 
-// detachOthers detaches the links pinned in folder whose names begin with prefix, except those in wanted.
+// detachOthers detaches the links pinned in folder whose names begin with prefix, except the links in wanted.
 func detachOthers(folder, prefix string, wanted map[string]bool) error {
 	paths, err := filepath.Glob(filepath.Join(folder, prefix+"*"))
 	for _, pin := range paths {

@@ -16,7 +16,7 @@ import (
 // and one that is created again keeps only its name.
 type roster map[string]int
 
-// rosterOf returns the interfaces that a Config names, or else those that are chosen for its programs.
+// rosterOf returns the interfaces that a Config names, or else the interfaces that are chosen for its programs.
 func rosterOf(cfg Config) roster {
 	r := roster{}
 	named := pins.NamesOrDefault(cfg.Interfaces)

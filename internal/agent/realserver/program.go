@@ -23,8 +23,8 @@ func Specs() (map[string]*ebpf.CollectionSpec, error) {
 	return map[string]*ebpf.CollectionSpec{"server": spec}, nil
 }
 
-// attachPrograms attaches the programs for decapsulation, MSS clamping and quiet ports as the Config says, and detaches
-// those that it no longer needs. The counters are kept. It updates the notes on hooks in rec.
+// attachPrograms attaches the programs for decapsulation, MSS clamping and quiet ports as the Config says, and
+// detaches the programs that the Config no longer needs. The counters are kept. It updates the notes on hooks in rec.
 func attachPrograms(cfg Config, rec *record) error {
 	interfaces, err := pins.DirectorInterfaces(cfg.Interfaces)
 	if err != nil {

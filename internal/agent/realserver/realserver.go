@@ -22,7 +22,7 @@ import (
 // arpSysctls are set while the server holds IPv4 VIPs, in this order.
 var arpSysctls = []struct {
 	name string
-	safe []string // the first is set, unless the host has another: those are stricter, and were set on purpose
+	safe []string // we set the first value, unless the host has a later value, which is stricter and deliberate
 }{
 	{"net/ipv4/conf/all/arp_ignore", []string{"1", "2", "8"}}, // with 3 to 7, the kernel answers for the VIP
 	{"net/ipv4/conf/all/arp_announce", []string{"2"}},
@@ -105,8 +105,8 @@ func undo(cfg Config, made record, present []netip.Addr) error {
 	return down(kernel{}, Config{Record: cfg.Record})
 }
 
-// Down removes the VIPs from lo, both those in the Config and those that Up added. It then restores the ARP sysctls,
-// and it also removes the tunnel. It is idempotent, and safe to call without Up.
+// Down removes from lo the VIPs in the Config and the VIPs that Up added. It then restores the ARP sysctls, and it
+// also removes the tunnel. It is idempotent, and safe to call without Up.
 func Down(cfg Config) error {
 	rec, err := readRecord(cfg.Record)
 	if err != nil {

@@ -73,9 +73,8 @@ func (r *rules) clamp(cfg Config) error {
 	return err
 }
 
-// script returns the input for nft that installs the rules in one transaction, or removes them if r
-// is nil. The counters of clamped SYNs and dropped resets start at the given values. The syntax is
-// that of nft 0.9.
+// script returns the input for nft that installs the rules in one transaction, or removes them if r is nil. The
+// counters of clamped SYNs and dropped resets start at the given values. The script uses the syntax of nft 0.9.
 func (r *rules) script(clamped, quieted uint64) string {
 	text := fmt.Sprintf("add table inet %s\ndelete table inet %[1]s\n", rulesTable)
 	if r == nil {

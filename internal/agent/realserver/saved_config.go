@@ -61,7 +61,7 @@ func (c Config) Keeping() (Config, error) {
 	return c.over(old), nil
 }
 
-// over adds c's lists to those of old. Its other settings win where they are set.
+// over adds c's lists to old's lists. The other settings of c win where they are set.
 func (c Config) over(old Config) Config {
 	if c.Tunnel == "" || c.Tunnel == None {
 		c.Tunnel = old.Tunnel

@@ -38,7 +38,8 @@ func (c Config) segmentSizes(interfaces []pins.Interface, own []netip.Addr) (lim
 }
 
 // sizesOf returns the MSS limits: Config.MSS if it is set, or else what fits into the MTU with the largest possible
-// outer headers. Those are IPv6 if the server has such an address, and GUE if it has a port for it, or else GRE.
+// outer headers. The outer headers are IPv6 if the server has such an address, and GUE if it has a port for it, or
+// else GRE.
 func (c Config) sizesOf(mtu int, own []netip.Addr) (limits, error) {
 	if !c.ClampMSS {
 		return limits{}, nil

@@ -32,7 +32,7 @@ type Status struct {
 	Problems   []string         `json:"problems,omitempty"` // see Problems; Detached and Gone are among them
 
 	Detached []string `json:"-"` // the interfaces that should unpack tunnels, and lack the program
-	Gone     []string `json:"-"` // those that were named for tunnels, and don't exist
+	Gone     []string `json:"-"` // the interfaces that were named for tunnels, and don't exist
 }
 
 // DefaultRecord returns the path of the file in which Up records its changes to the calling

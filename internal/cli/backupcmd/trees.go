@@ -34,7 +34,7 @@ func agentTrees(h daemon.Host) []backup.SyncedTree {
 	return syncedTrees(files)
 }
 
-// trees returns the synced trees for a command: those of the running agent, or else those of the configuration.
+// trees returns the synced trees for a command: the running agent's trees, or else the configured trees.
 func (f *backupFlags) trees() []backup.SyncedTree {
 	if f.files != nil && len(f.files.Trees) > 0 {
 		return syncedTrees(*f.files)

@@ -15,7 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/director/plan"
 )
 
-// CheckOptions are the flags of `drover config check`, and those of `drover director -t` that change the forecast.
+// CheckOptions are the flags of `drover config check`, and the flags of `drover director -t` that change the forecast.
 type CheckOptions struct {
 	File, ID, Namespace  string
 	strict, asJSON, Host bool

@@ -111,7 +111,8 @@ func (f *requestFlags) hostToReach(u *url.URL) (string, error) {
 	return address.String(), nil
 }
 
-// trusting returns a TLS configuration that trusts the certificates in a file, or those of the system if file is "".
+// trusting returns a TLS configuration that trusts the certificates in a file, or the system's certificates if file is
+// "".
 func trusting(file string) (*tls.Config, error) {
 	if file == "" {
 		return &tls.Config{}, nil

@@ -105,7 +105,7 @@ func (p *Policy) checkGrant(ctx context.Context, c caller, data voter.Data, r *p
 	return p.quotaOf(c.ID).charge(ctx, data, 0, map[item]int{{lease: r.GetID()}: 0})
 }
 
-// checkLease fails if the lease is another member's. Those of Drover 0.3.0 and of removed machines have no owner.
+// checkLease fails if the lease is another member's. The leases of Drover 0.3.0 and of removed machines have no owner.
 func (c caller) checkLease(id int64) error {
 	owns := func(m cluster.Machine) bool { return etcd.OwnsLease(m.ID, store.LeaseID(id)) }
 	if id == 0 || owns(c.Machine) {

@@ -109,7 +109,7 @@ func (c caller) writesOf(t *pb.TxnRequest) (writes []write, err error) {
 func (p *Policy) checkOverwrite(ctx context.Context, c caller, data voter.Data, t *pb.TxnRequest, w write) error {
 	name, isDocument := strings.CutPrefix(w.key, documents)
 	at := slices.IndexFunc(t.Compare, func(c *pb.Compare) bool { return string(c.GetKey()) == w.key })
-	if at >= 0 && t.Compare[at].GetModRevision() == 0 && !isDocument { // the key is new, as that of each lock
+	if at >= 0 && t.Compare[at].GetModRevision() == 0 && !isDocument { // the key is new, as each lock's key is
 		return nil
 	}
 

@@ -19,9 +19,9 @@ func voterCount(n, asked int) int {
 	return 1
 }
 
-// Pick returns the machines that should vote, the best first: directors, then witnesses, then those
-// with the quickest disk. A voter keeps its seat against a machine of its own kind, and also while
-// it is away. A machine that is away gets no new seat.
+// Pick returns the machines that should vote, the best first: directors, then witnesses, then the machines with the
+// quickest disk. A voter keeps its seat against a machine of its own kind, and also while it is away. A machine that
+// is away gets no new seat.
 func Pick(r cluster.Roster, present map[string]Presence) []cluster.Machine {
 	if len(r.Endpoints) > 0 {
 		return nil

@@ -28,7 +28,8 @@ type Presence struct {
 	Failures map[string]string `json:"failures,omitempty"` // the reason, by the task that fails
 }
 
-// Present returns the presences in a state by machine ID. It leaves out those that their machine has not signed.
+// Present returns the presences in a state by machine ID. It leaves out the presences that their machine has not
+// signed.
 func Present(s *cluster.Session, state store.State) map[string]Presence {
 	present := map[string]Presence{}
 	for _, m := range s.Roster().Machines {

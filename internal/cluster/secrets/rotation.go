@@ -69,7 +69,7 @@ func InRotation(s *cluster.Session) map[string]cluster.Rotation {
 	return open
 }
 
-// Files returns the name of a secret, and that of the secret which is derived from it.
+// Files returns the name of a secret, and the name of the secret which is derived from it.
 func Files(name string) []string {
 	if k, _ := find(name); k.derived != "" {
 		return []string{name, k.derived}

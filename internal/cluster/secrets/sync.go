@@ -90,9 +90,9 @@ func List(s *cluster.Session, dir string) []State {
 	return states
 }
 
-// Sync writes the secrets that this machine's roles need into dir, and hands the cluster those that it lacks. It
-// replaces a file only if that holds an earlier value of the cluster's. Writing needs no quorum; the error is about the
-// rest, and the states are valid with it.
+// Sync writes the secrets that this machine's roles need into dir, and hands the cluster the secrets that the cluster
+// lacks. It replaces a file only if the file holds an earlier value of the cluster's. Writing needs no quorum; the
+// error is about the rest, and the states are valid with it.
 func Sync(ctx context.Context, s *cluster.Session, dir string) ([]State, error) {
 	if err := s.Err(); err != nil {
 		return nil, err

@@ -34,7 +34,7 @@ func (e *BusyError) Error() string { return fmt.Sprintf("%q is held by another p
 
 // Held is a name that this process has: a lock, or an election that it has won.
 type Held struct {
-	// Token is a fencing token. It is greater than that of every earlier holder with which this one conflicts.
+	// Token is a fencing token. It is greater than the token of every earlier holder with which this one conflicts.
 	Token int64
 	// Key and Version are a condition for Txn.If that is true for as long as the name is held.
 	Key     string

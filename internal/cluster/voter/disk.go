@@ -9,7 +9,7 @@ import (
 )
 
 // MeasureSync returns the 99th percentile of the time that the folder's disk takes to make a small write durable. It
-// makes 200 writes like those of etcd's log, or as many as fit into a second. Under 10 ms is good for a voter; over
+// makes 200 writes as etcd makes to its log, or as many as fit into a second. Under 10 ms is good for a voter; over
 // 100 ms, it loses elections.
 func MeasureSync(folder string) (time.Duration, error) {
 	f, err := os.CreateTemp(folder, "sync")

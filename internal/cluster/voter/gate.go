@@ -28,7 +28,7 @@ const (
 	sendTimeout = 5 * time.Second
 )
 
-// A gate accepts TLS connections, and passes those that are admitted to the listener for their protocol.
+// A gate accepts TLS connections, and passes the admitted connections to the listener for their protocol.
 type gate struct {
 	listener       net.Listener
 	config         func() (*tls.Config, error)

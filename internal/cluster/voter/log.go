@@ -15,7 +15,7 @@ import (
 const (
 	// repeatPause is how long a message is not logged again. etcd warns about a dead peer many times a second.
 	repeatPause = time.Minute
-	// maxMessages bounds the different messages of that time. Those of raft contain numbers.
+	// maxMessages bounds the different messages of that time. Raft's messages contain numbers.
 	maxMessages = 30
 	// notYetWritten is an error that each new member logs once. etcd tries again a few seconds later.
 	notYetWritten = "failed to update storage version"

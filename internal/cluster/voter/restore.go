@@ -18,9 +18,9 @@ import (
 // Restore fills o.Folder from a file that etcd.Client.Snapshot has written. The folder must have no data. Start then
 // runs a new cluster with this one member. After an error, the folder is as it was.
 //
-// Revisions are fencing tokens, so they must not repeat those that were used after the snapshot,
-// also if it is restored twice. Restore raises the revision to the time in microseconds: no cluster
-// counts that fast, and JSON's numbers hold it.
+// Revisions are fencing tokens, so they must not repeat the revisions that were used after the snapshot, also if it is
+// restored twice. Restore raises the revision to the time in microseconds: no cluster counts that fast, and JSON's
+// numbers hold it.
 func Restore(file string, o Options) (err error) {
 	if HasData(o.Folder) {
 		return fmt.Errorf("%s has etcd's data: expected an empty folder", o.Folder)

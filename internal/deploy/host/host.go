@@ -38,7 +38,7 @@ const maxOutput = 8 << 20
 // sudoNoise is a warning that sudo prints for each command on many fresh machines.
 var sudoNoise = lazy.Compile(`(?m)^sudo: unable to resolve host .*\n`)
 
-// ErrConnection is wrapped by errors of ssh itself, as opposed to those of a script.
+// ErrConnection is wrapped by errors of ssh itself, as opposed to errors of a script.
 var ErrConnection = errors.New("ssh")
 
 // A ScriptError reports that a script has failed.

@@ -8,7 +8,7 @@ import (
 	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
-// paths returns the assignments of a file's path, and of those of its copies in the state.
+// paths returns the assignments of shell variables for the paths of a file and of its copies in the state.
 func (e *Engine) paths(f *File) string {
 	return fmt.Sprintf("file=%s written=%s pending=%s\n",
 		shell.Quote(f.Path), shell.Quote(e.State+"/files"+f.Path), shell.Quote(e.State+"/pending"+f.Path))

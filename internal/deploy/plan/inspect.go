@@ -118,7 +118,8 @@ func (e *Engine) Needed(ctx context.Context, p Plan) (Plan, error) {
 	return needed, errors.Join(stops...)
 }
 
-// sameFinding reports whether two guards have found the same on one machine, as those of two tasks for one file do.
+// sameFinding reports whether two guards have found the same on one machine, as the guards of two tasks for one file
+// do.
 func sameFinding(a, b error) bool {
 	x, y := a.(*TaskError), b.(*TaskError)
 	return x.Machine == y.Machine && x.Err.Error() == y.Err.Error()

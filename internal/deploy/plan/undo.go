@@ -56,8 +56,8 @@ func (e *Engine) remoteMachines() []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(e.Shells)), func(name string) bool { return name == Local })
 }
 
-// readJournal returns the entries that have commands, the newest first. With an error, it returns
-// those of the other machines.
+// readJournal returns the entries that have commands, the newest first. With an error, it returns the entries of the
+// other machines.
 func (e *Engine) readJournal(ctx context.Context) ([]journalEntry, error) {
 	script := "cd " + e.journal() + ` 2>/dev/null || exit 0
 for entry in *[0-9]; do

@@ -10,7 +10,7 @@ import (
 
 func (r *recipe) hasMoved(m site.Machine) bool { return r.facts[m.Name].MovedFrom.IsValid() }
 
-// moveMembers tells the cluster the new addresses, first those of the directors.
+// moveMembers tells the cluster the new addresses, beginning with the directors.
 func (r *recipe) moveMembers() plan.Plan {
 	phase := plan.Phase{Title: "Move to the new addresses", Rolling: true}
 	others := slices.DeleteFunc(slices.Clone(r.Machines), func(m site.Machine) bool { return m.Has(site.Director) })

@@ -156,7 +156,7 @@ func (r *recipe) findApp(name string) (*app, error) {
 // Layout returns where the site's main app has its files and data.
 func (r *recipe) Layout() app { return r.Apps[0] }
 
-// Trees returns the trees of all apps, those of the main app first.
+// Trees returns the trees of all apps, the main app's trees first.
 func (r *recipe) Trees() (all []tree) {
 	for _, a := range r.Apps {
 		all = append(all, a.Trees...)
@@ -188,7 +188,7 @@ func Enter(s site.Site, name string) (string, error) {
 	return a.Enter(), nil
 }
 
-// Releases returns the releases of each app that has some, with its Host as their App. Those that have failed or
+// Releases returns the releases of each app that has some, with its Host as their App. Releases that have failed or
 // were rolled back don't count.
 func Releases(s site.Site, facts survey.Machines) (all []survey.Releases) {
 	for _, a := range newRecipe(s, facts).Apps {

@@ -10,7 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
-// findMissing sets $missing to those of its arguments that no installed package is or provides.
+// findMissing sets $missing to the arguments that no installed package is or provides.
 const findMissing = `missing=
 installed=$(dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides}\n' | sed -n 's/^installed//p' | tr ',\n' '  ')
 for package; do
@@ -129,7 +129,7 @@ var (
 	phpVersion    = lazy.Compile(`php\d+\.\d+`)
 )
 
-// copiedPackages returns those of the model. On another release of Debian, PHP has another version.
+// copiedPackages returns the model's packages that m needs too. On another release of Debian, PHP has another version.
 func (r *recipe) copiedPackages(m site.Machine) (names []string) {
 	pattern := nginxPackage
 	model := r.facts[r.model().Name]

@@ -56,7 +56,7 @@ func (r *recipe) VirtualHosts() []app {
 	return all
 }
 
-// Shared returns the writable paths, without those that lie in another.
+// Shared returns the writable paths, without the paths that lie inside another writable path.
 func (a app) Shared() []string {
 	return slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(a.Writable))), func(inner string) bool {
 		return slices.ContainsFunc(a.Writable, func(outer string) bool { return strings.HasPrefix(inner, outer+"/") })

@@ -33,8 +33,8 @@ func (r *recipe) Service() string {
 func (*recipe) HealthHost() string   { return HealthHost }
 func (*recipe) HealthFolder() string { return healthFolder }
 
-// reloadUnit reloads $unit. That only sends a signal, so a check right after it could reach an old
-// worker. Those that are left after the wait are busy, and take no new connection.
+// reloadUnit reloads $unit. That only sends a signal, so a check right after it could reach an old worker. The old
+// workers that are left after the wait are busy, and take no new connection.
 const reloadUnit = `master=$(systemctl show --property MainPID --value $unit)
 workers=$([ "$master" = 0 ] || grep -lsx "PPid:.$master" /proc/[0-9]*/status || true)
 systemctl reset-failed $unit 2>/dev/null || true

@@ -43,8 +43,8 @@ func Needed(s site.Site, m site.Machine, all Machines) (targets []netip.AddrPort
 	return targets
 }
 
-// Connect tries the targets from the machine, and stores in Blocked those that a firewall hides. It
-// can't tell a firewall that refuses connections from a port on which nothing listens yet.
+// Connect tries the targets from the machine, and stores in Blocked the targets that a firewall hides. It can't tell a
+// firewall that refuses connections from a port on which nothing listens yet.
 func (f *Facts) Connect(ctx context.Context, sh Shell, targets []netip.AddrPort) error {
 	if len(targets) == 0 {
 		return nil

@@ -35,7 +35,8 @@ type Shell interface {
 	Output(ctx context.Context, script string) (string, error)
 }
 
-// Take returns a machine's facts, apart from those that Locate and Probe add. state is the folder of deploy's records.
+// Take returns a machine's facts, apart from the facts that Locate and Probe add. state is the folder of deploy's
+// records.
 func Take(ctx context.Context, sh Shell, state string) (Facts, error) {
 	text, err := sh.Output(ctx, "state="+shell.Quote(state)+"\n"+BackupKeysScript+" | sed 's/^/backupkey /'\n(\n"+ProfileScript+") | sed 's/^/profile /'\n"+script)
 	if err != nil {

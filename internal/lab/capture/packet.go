@@ -189,7 +189,7 @@ func (p Packet) rest() []byte {
 	}
 
 	if p.Tunnel != nil {
-		const ethernet, kind = 14, 2 // the EtherType is that of the outer header
+		const ethernet, kind = 14, 2 // the EtherType comes from the outer header
 		data = slices.Delete(data, ethernet, ethernet+p.Tunnel.Length)
 		copy(data[ethernet-kind:], etherType(data[ethernet]>>4))
 	}

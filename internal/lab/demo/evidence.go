@@ -96,8 +96,8 @@ func (e *evidence) at(p capture.Packet, node, network string) bool {
 	return p.Node == node && p.Network == network
 }
 
-// crossings holds the captured packets of one direction: requests or replies. It pairs each packet
-// that entered the director with the same packet as it left, and lists those without a partner.
+// crossings holds the captured packets of one direction: requests or replies. It pairs each packet that entered the
+// director with the same packet as it left, and lists the packets without a partner.
 type crossings struct {
 	pairs    []pair
 	lost     []capture.Packet // went in, never came out

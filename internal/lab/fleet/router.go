@@ -81,7 +81,7 @@ func (f *Fleet) StartBird(ctx context.Context, node, config string) error {
 	return f.startDaemon(ctx, node, node+"-bird", socket, exec.Command("bird", "-f", "-c", file, "-s", socket))
 }
 
-// Birdc gives a command to the bird of a node, and returns the answer.
+// Birdc sends a command to the bird of a node, and returns the answer.
 func (f *Fleet) Birdc(ctx context.Context, node, command string) (string, error) {
 	out, err := f.Exec(ctx, node, "birdc", "-s", f.File(node+".ctl"), command)
 	return string(out), err

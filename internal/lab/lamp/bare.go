@@ -9,8 +9,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
-// offered lists the packages that apt can install on a bare machine: those that `drover deploy` may
-// ask for, and a few that a server of the user's own may have.
+// offered lists the packages that apt can install on a bare machine: the packages that `drover deploy` may ask for,
+// and a few that a server of the user's own may have.
 const offered = `apache2 libapache2-mod-php nginx php-fpm php-mysql php-opcache mariadb-server mariadb-backup rsync
 wordpress wordpress-theme-twentytwentythree php-mbstring php-xml php-zip openssl ca-certificates kmod nftables
 php cron msmtp msmtp-mta systemd-timesyncd sudo php-curl php-bcmath php-gd php-gmp pebble`

@@ -46,9 +46,9 @@ func (s Site) HasOrders(ctx context.Context, node string, tokens []string) error
 	})
 }
 
-// compareOrders compares the orders that the shop confirmed with those in the database (stored). It
-// returns an error if a confirmed order is missing, or an order is stored twice. A stored order
-// that was never confirmed is fine: its answer may have been lost.
+// compareOrders compares the orders that the shop confirmed with the orders in the database (stored). It returns an
+// error if a confirmed order is missing, or an order is stored twice. A stored order that was never confirmed is fine:
+// its answer may have been lost.
 func compareOrders(confirmed, stored []string) error {
 	have := map[string]bool{}
 	for _, token := range stored {

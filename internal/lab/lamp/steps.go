@@ -26,7 +26,7 @@ var (
 // newSite labels the steps of the setup guide that create a new site's content. A recovery from backups skips them.
 const newSite = "new site"
 
-// recovering rewrites the setup guide's commands into those that recover a lost site, as the guide describes.
+// recovering rewrites the setup guide's commands into the commands that recover a lost site, as the guide describes.
 var recovering = strings.NewReplacer(
 	"## Sync the files\n", chapters(recovery)+"\n## Sync the files\n",
 	"drover mariadb init --primary\n", "drover mariadb init --primary --yes\n",

@@ -67,7 +67,7 @@ func Tests(m interface{ Run() int }) (status int) {
 // Folder returns the folder of the run's temporary files.
 func (r Run) Folder() string { return r.folder }
 
-// RunFolder returns the run's DROVER_RUN folder, which keeps its pins apart from those of a real installation.
+// RunFolder returns the run's DROVER_RUN folder, which keeps its pins apart from the pins of a real installation.
 func (r Run) RunFolder() string { return filepath.Join(r.folder, "run") }
 
 // Prefix returns the prefix for the names of all labs and network namespaces of this process.

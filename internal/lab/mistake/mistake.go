@@ -22,7 +22,7 @@ type Mistake struct {
 	steps []step
 }
 
-// All returns the mistakes: those of DR, NAT, TUN, the services and VRRP, in this order.
+// All returns the mistakes for DR, NAT, TUN, the services and VRRP, in this order.
 func All() []Mistake {
 	return slices.Concat(directRouting(), masquerading(), tunnelling(), services(), failover())
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// A File describes a file in the repository. Its size and hashes are those of the compressed and encrypted bytes.
+// A File describes a file in the repository. Its size and hashes describe the compressed and encrypted bytes.
 type File struct {
 	Name   string `json:"name"` // from the top of the repository
 	Size   int64  `json:"size"`

@@ -104,7 +104,7 @@ func (p *packer) file(ctx context.Context, path string, f *os.File) error {
 	return p.header(fmt.Sprint(path, "@", stat.Size()), 0)
 }
 
-// chunk hashes the next bytes of a file, and writes those that the archive needs.
+// chunk hashes the next bytes of a file, and writes the blocks that the archive needs.
 func (p *packer) chunk(path string, offset int64, data []byte) error {
 	start := 0 // of the current run
 	for at := 0; at < len(data); at += blockSize {

@@ -74,8 +74,8 @@ func (e *Entry) Covers(lacks Lacks) bool {
 	})
 }
 
-// Reduced reports whether the backup leaves out a whole folder or the database. Such backups build
-// only on each other, in incremental chains apart from those of the other backups.
+// Reduced reports whether the backup leaves out a whole folder or the database. Such backups build only on each other,
+// in incremental chains apart from the chains of the other backups.
 func (e *Entry) Reduced() bool { return e.Missing().Has(NoFolder, NoDatabase, Unknown) }
 
 // A Baseline holds the folder sizes, mounts and table count that the next backup expects, so that

@@ -51,7 +51,7 @@ func (c *Catalog) Keep(r Retention) map[*Backup]string {
 	return keep
 }
 
-// KeepBases adds to keep the backups that those in it build on.
+// KeepBases adds to keep every backup that a backup in keep builds on.
 func (c *Catalog) KeepBases(keep map[*Backup]string) {
 	for _, b := range slices.Backward(c.Backups) {
 		if base := c.Get(b.Parent); keep[b] != "" && base != nil && keep[base] == "" {

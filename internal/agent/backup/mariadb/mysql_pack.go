@@ -157,8 +157,8 @@ func withCloneStatus() []string {
 	return options
 }
 
-// otherEngines reports whether the site has tables that are not InnoDB's. Those are empty in the
-// clone, so it fails unless the snapshot has the files of each.
+// otherEngines reports whether the site has tables that are not InnoDB's. Such tables are empty in the clone, so
+// otherEngines fails unless the snapshot has the files of each.
 func (k *cloning) otherEngines(cloned []Table) (found bool, err error) {
 	for _, t := range cloned {
 		if t.Engine == "InnoDB" {
@@ -206,7 +206,8 @@ func (k *cloning) rollForward(ctx context.Context, s *Scratch, from Moment, leni
 	return s.apply(ctx, arguments, func(int64) {})
 }
 
-// noteCopy takes the checksums of the InnoDB tables from the copy itself, and those of the others from the snapshot.
+// noteCopy takes the checksums of the InnoDB tables from the copy itself, and the other tables' checksums from the
+// snapshot.
 func (k *cloning) noteCopy(ctx context.Context, s *Scratch, m *Moment) error {
 	for i, t := range m.Tables {
 		if t.Engine != "InnoDB" {

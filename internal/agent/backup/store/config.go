@@ -20,7 +20,7 @@ type Config struct {
 	Host   string // ssh: HOST or HOST:PORT; s3: the bucket
 	Path   string // begins with /
 
-	Key, KnownHosts               string // ssh: files; "": those of ssh's own configuration
+	Key, KnownHosts               string // ssh: file names; if empty, ssh's own configuration decides
 	Endpoint, Region, Credentials string // s3
 	BucketLookup                  string // s3: "auto" or "", "host" or "path"
 

@@ -46,8 +46,9 @@ func (r *Root) stat(name string) (fd int, s unix.Stat_t, err error) {
 	return fd, s, err
 }
 
-// Read returns the Entry and Stamp of a path, or zero values if it does not exist. The arguments known and last are the
-// previous results. If the type, inode and ctime are still the same, Read returns those without reading the file.
+// Read returns the Entry and Stamp of a path, or zero values if it does not exist. The arguments known and last are
+// the previous results. If the type, inode and ctime are still the same, Read returns the previous results without
+// reading the file.
 func (r *Root) Read(ctx context.Context, name string, known Entry, last Stamp) (Entry, Stamp, error) {
 	fd, s, err := r.stat(name)
 	if isGone(err) {

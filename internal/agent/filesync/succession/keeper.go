@@ -28,7 +28,7 @@ type Tree interface {
 	Claim() wire.Claim
 	// Evidence returns what has arrived from the origin under this claim.
 	Evidence(wire.Claim) Evidence
-	// Poll asks the other servers, the origin too, and returns the opinions of those that answer.
+	// Poll asks the other servers, the origin too, and returns the opinions of the servers that answer.
 	Poll(context.Context, wire.Claim) map[string]Opinion
 	// Succeed makes this server the origin in the given epoch, unless the claim or the copy has changed.
 	Succeed(from wire.Claim, epoch uint64) error

@@ -132,7 +132,7 @@ func (w *Watcher) remove(folder string) {
 }
 
 // SendCanary touches the canary file, unless the previous touch is still pending. Its inotify event queues behind all
-// earlier events, so a Batch with Canary set proves that those have been read.
+// earlier events, so a Batch with Canary set proves that the earlier events have been read.
 func (w *Watcher) SendCanary() {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
-// A Client is one machine's connection to a Server. Its methods are those of store.Store and store.Lessor.
+// A Client is one machine's connection to a Server. It has the methods of store.Store and store.Lessor.
 type Client struct {
 	server *Server
 	cut    bool // guarded by server.mu
