@@ -95,7 +95,7 @@ func (s *Session) nextRoster(now *view, h signed.Header, change func(*Roster) er
 		}
 	}
 
-	if err := r.settle(now.roster); err != nil {
+	if err := r.revokeAndCheck(now.roster); err != nil {
 		return signed.Version{}, err
 	}
 

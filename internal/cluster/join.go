@@ -44,7 +44,7 @@ func Init(folder string, founder Machine, change func(*Roster)) error {
 		change(&r)
 	}
 
-	if err := r.settle(Roster{}); err != nil {
+	if err := r.revokeAndCheck(Roster{}); err != nil {
 		return err
 	}
 

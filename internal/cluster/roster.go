@@ -109,8 +109,8 @@ func (r Roster) clone() Roster {
 	return r
 }
 
-// settle revokes the machines that r has dropped since old, and checks that r may follow old.
-func (r *Roster) settle(old Roster) error {
+// revokeAndCheck revokes the machines that r has dropped since old, and checks that r may follow old.
+func (r *Roster) revokeAndCheck(old Roster) error {
 	for _, id := range slices.Concat(old.Revoked, r.Revoked) {
 		r.Remove(id)
 	}

@@ -52,7 +52,7 @@ func (l *link) dial(ctx context.Context, delivers bool) (*call, error) {
 	timeout := time.AfterFunc(greetingTimeout, func() { session.Close() })
 	_, _ = io.WriteString(session, magic) // as in ask
 
-	r, err := c.ask(greeting{protocol, l.Name, l.tree.Name, l.tree.terms(), delivers})
+	r, err := c.roundTrip(greeting{protocol, l.Name, l.tree.Name, l.tree.terms(), delivers})
 	if !timeout.Stop() {
 		return nil, fmt.Errorf("no answer within %v of the login: its agent hangs, or the login shell waits for input",
 			greetingTimeout)
@@ -72,7 +72,7 @@ func (l *link) dialNow(ctx context.Context) (*call, error) {
 	return l.dial(ctx, false)
 }
 
-func (c *call) ask(message any) (reply, error) {
+func (c *call) roundTrip(message any) (reply, error) {
 	_ = c.send(message) // if the session has ended, the read returns the reason
 	return c.await()
 }
@@ -102,7 +102,7 @@ func (c *call) await() (r reply, err error) {
 // (opOnDisk). It returns the entries of all replies, by path.
 func (c *call) list(what op) (map[string]replica.Offer, error) {
 	all := map[string]replica.Offer{}
-	r, err := c.ask(request{Op: what, Claim: c.link.tree.claim()})
+	r, err := c.roundTrip(request{Op: what, Claim: c.link.tree.claim()})
 	for ; err == nil; r, err = c.await() {
 		for _, o := range r.Offers {
 			all[o.Path] = o

@@ -179,7 +179,7 @@ func (s *sender) mustWait(o replica.Offer) (wait bool) {
 }
 
 func (s *sender) offer(ctx context.Context, batch []replica.Offer) ([]replica.Failure, error) {
-	r, err := s.call.ask(request{Op: opOffer, Expiry: s.tree.replica.Expiry(), Claim: s.claim, Offers: batch})
+	r, err := s.call.roundTrip(request{Op: opOffer, Expiry: s.tree.replica.Expiry(), Claim: s.claim, Offers: batch})
 	if err != nil || len(r.Paths) == 0 {
 		return r.Failures, err
 	}

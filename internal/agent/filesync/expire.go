@@ -51,7 +51,7 @@ func (t *tree) expire(ctx context.Context) error {
 	round := t.replica.NextRound(tombstones)
 	askAll := func(what op, offers []replica.Offer) error {
 		for _, c := range calls {
-			if _, err := c.ask(request{Op: what, Claim: t.claim(), Round: round, Offers: offers}); err != nil {
+			if _, err := c.roundTrip(request{Op: what, Claim: t.claim(), Round: round, Offers: offers}); err != nil {
 				return err
 			}
 		}

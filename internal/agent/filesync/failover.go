@@ -149,7 +149,7 @@ func (t successionTree) Poll(ctx context.Context, claim replica.Claim) map[strin
 	opinions := map[string]succession.Opinion{}
 	for _, l := range t.links {
 		asking.Go(func() {
-			if o, err := l.askOpinion(ctx, claim); err == nil {
+			if o, err := l.fetchOpinion(ctx, claim); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
 				opinions[l.Name] = o
@@ -161,8 +161,8 @@ func (t successionTree) Poll(ctx context.Context, claim replica.Claim) map[strin
 	return opinions
 }
 
-// askOpinion asks a receiver about the origin. Of the origin itself it needs only the greeting.
-func (l *link) askOpinion(ctx context.Context, claim replica.Claim) (o succession.Opinion, err error) {
+// fetchOpinion asks a receiver about the origin. Of the origin itself it needs only the greeting.
+func (l *link) fetchOpinion(ctx context.Context, claim replica.Claim) (o succession.Opinion, err error) {
 	timeout := receiverTimeout
 	if l.Name == claim.Origin {
 		timeout = originTimeout
@@ -181,6 +181,6 @@ func (l *link) askOpinion(ctx context.Context, claim replica.Claim) (o successio
 		return o, nil
 	}
 
-	r, err := c.ask(request{Op: opOpinion, Claim: claim})
+	r, err := c.roundTrip(request{Op: opOpinion, Claim: claim})
 	return r.Opinion, err
 }

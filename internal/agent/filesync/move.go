@@ -54,7 +54,7 @@ func (t *tree) askOrigin(ctx context.Context, claim replica.Claim, to string) er
 	}
 	defer c.Close()
 
-	_, err = c.ask(request{Op: opMove, Claim: claim, Server: to})
+	_, err = c.roundTrip(request{Op: opMove, Claim: claim, Server: to})
 	if errors.Is(err, errLost) {
 		return fmt.Errorf("%w. drover files status shows whether the origin has moved, once %s is back",
 			err, claim.Origin)

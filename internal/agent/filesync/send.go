@@ -165,7 +165,7 @@ func (s *sender) compare() error {
 	}
 
 	s.add(differ)
-	_, err = s.call.ask(request{Op: opForget, Claim: s.claim, Paths: unknown})
+	_, err = s.call.roundTrip(request{Op: opForget, Claim: s.claim, Paths: unknown})
 	return err
 }
 
@@ -209,7 +209,7 @@ func (s *sender) take() []string {
 func (s *sender) ping(arrived proof) error {
 	s.meter.Begin("", 0, "")
 	view := s.status()
-	r, err := s.call.ask(request{Op: opCanary, Claim: s.claim, Link: &view, Proof: arrived})
+	r, err := s.call.roundTrip(request{Op: opCanary, Claim: s.claim, Link: &view, Proof: arrived})
 	s.pinged = time.Now()
 	s.update(func() {
 		r.Paths = slices.DeleteFunc(r.Paths, func(name string) bool { return s.failed[name] != "" })

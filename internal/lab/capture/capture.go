@@ -110,7 +110,7 @@ func (r *Recording) fail(err error) {
 // Stop ends the recording once the traffic is quiet, and returns the packets. The packets of each port are in order. It
 // returns an error if the kernel dropped any.
 func (r *Recording) Stop() ([]Packet, error) {
-	r.settle()
+	r.waitForQuiet()
 
 	for _, socket := range r.sockets {
 		stats, err := socket.Stats()
@@ -126,9 +126,9 @@ func (r *Recording) Stop() ([]Packet, error) {
 	return r.packets, r.failed
 }
 
-// settle waits until no packet has arrived for the time quiet, or for stopLimit at most. It counts short sleeps instead
+// waitForQuiet waits until no packet has arrived for the time quiet, or for stopLimit at most. It counts short sleeps instead
 // of reading the clock: while this process gets no CPU, packets wait in the sockets, and that time is not quiet.
-func (r *Recording) settle() {
+func (r *Recording) waitForQuiet() {
 	const step = quiet / 20
 	var silent time.Duration
 	for waited := time.Duration(0); silent < quiet && waited < stopLimit; waited += step {

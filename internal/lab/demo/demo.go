@@ -106,7 +106,7 @@ func (s *stage) perform(ctx context.Context) ([]Share, []Check, error) {
 	}
 	defer recording.Close()
 
-	shares, failure, err := s.ask(ctx)
+	shares, failure, err := s.sendRequests(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -139,10 +139,10 @@ func (s *stage) perform(ctx context.Context) ([]Share, []Check, error) {
 	return shares, checks, nil
 }
 
-// ask sends the demo's HTTP requests from the client to the VIP with curl, and counts the answers
+// sendRequests sends the demo's HTTP requests from the client to the VIP with curl, and counts the answers
 // of each real server. It stops at the first failed request, and returns curl's output in the
 // result named failure.
-func (s *stage) ask(ctx context.Context) (shares []Share, failure string, err error) {
+func (s *stage) sendRequests(ctx context.Context) (shares []Share, failure string, err error) {
 	url, err := s.lab.URL(s.family, "/")
 	if err != nil {
 		return nil, "", err

@@ -16,8 +16,8 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// ask sends the header of a chunked POST request, and returns the writer for its body.
-func (t *transfer) ask(path string) (io.WriteCloser, error) {
+// beginPost sends the header of a chunked POST request, and returns the writer for its body.
+func (t *transfer) beginPost(path string) (io.WriteCloser, error) {
 	if err := t.conn.SetDeadline(time.Now().Add(stallTimeout)); err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func (t *transfer) finish(body io.Closer) error {
 // download reads a slow download until t.end is closed and the server finishes, and then verifies the bytes. It calls
 // started when data arrives.
 func (s *Set) download(t *transfer, started func()) error {
-	body, err := t.ask(lab.SlowPath)
+	body, err := t.beginPost(lab.SlowPath)
 	if err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (s *Set) download(t *transfer, started func()) error {
 // the server returns for them. It measures progress by TCP acknowledgements, and calls started when
 // bytes are acknowledged.
 func (s *Set) upload(t *transfer, started func()) error {
-	body, err := t.ask("/")
+	body, err := t.beginPost("/")
 	if err != nil {
 		return err
 	}

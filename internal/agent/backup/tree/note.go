@@ -46,7 +46,7 @@ func note(r io.Reader, base Manifest, folders []string) (Manifest, error) {
 
 		h, err := member.Next()
 		if errors.Is(err, io.EOF) {
-			m.settle(base, folders)
+			m.inheritVanished(base, folders)
 			return m, nil
 		}
 		if err != nil {
@@ -147,10 +147,10 @@ func (m Manifest) inherit(base Manifest, folder, listing string) error {
 	return nil
 }
 
-// settle copies from the previous backup's manifest (base) the content of folders that vanished
+// inheritVanished copies from the previous backup's manifest (base) the content of folders that vanished
 // after tar had listed them and before it read them. Unpacking leaves that content in place, so the
 // new manifest must have it too.
-func (m Manifest) settle(base Manifest, folders []string) {
+func (m Manifest) inheritVanished(base Manifest, folders []string) {
 	for _, path := range slices.Sorted(maps.Keys(base)) {
 		_, have := m[path]
 		if !have && (m[filepath.Dir(path)].Changed == unseen || slices.Contains(folders, path)) {
