@@ -2,6 +2,7 @@ package datapath
 
 import (
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -25,6 +26,13 @@ func TestCountsOnTwoCPUs(t *testing.T) {
 }
 
 func countOnTwoCPUs(t *testing.T, batchRate string) {
+	// The timer's goroutine must run beside the two workers. With a GOMAXPROCS of 2 it would wait for
+	// their preemption, and the workers would send for seconds until it has had its turns.
+	if procs := runtime.GOMAXPROCS(0); procs < 3 {
+		runtime.GOMAXPROCS(3)
+		defer runtime.GOMAXPROCS(procs)
+	}
+
 	r := newRig(t, 1024)
 	r.tune("batch_rate", batchRate)
 	r.shortTimeouts()
