@@ -16,7 +16,8 @@ import (
 )
 
 // spliceConnections is the size of table with which a rig has the maps and the code for splices.
-const spliceConnections = 1000
+// Tests without splices use this size too, which saves a load.
+const spliceConnections = 1024
 
 // A splicePool is one way to translate a connection.
 type splicePool struct {
