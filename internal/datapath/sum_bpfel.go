@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x4f276a64
+	directorCRC = 0x69e8eb1e
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x748353cccebd8c2c
+	directorSum = 0x67aa449111eb12f6
 )

@@ -83,6 +83,7 @@ static __always_inline bool write_frame(void *data, void *end)
 		return write_words(data, end, FIRST6, WORDS6, 3, client << 32, 6, port);
 	if (flows.reply)
 		return write_words(data, end, FIRST4, WORDS4, 3, client << 32, 4, port << 16);
+
 	return write_words(data, end, FIRST4, WORDS4, 3, client, 4, port);
 }
 

@@ -19,11 +19,13 @@ int start_timer(void *unused)
 
 	if (!v)
 		return -1;
+
 	err = bpf_timer_init(&v->timer, &timers, CLOCK_MONOTONIC);
 	if (err && err != -EBUSY)
 		return err;
 	if (!err)
 		tick(bpf_ktime_get_ns() / NS_PER_MS);
+
 	err = bpf_timer_set_callback(&v->timer, on_timer);
 	return err ?: bpf_timer_start(&v->timer, NS_PER_MS, 0);
 }

@@ -148,6 +148,7 @@ STAGE(known_conn)
 		return finish(OUTCOME_DROP_CONTENDED, XDP_DROP);
 	if (s->packet.flags & PACKET_FIRST_FRAGMENT)
 		remember_fragment(&s->packet, s->fragment);
+
 	return forward_known(ctx, &s->packet, c, slot, k);
 }
 
@@ -166,12 +167,15 @@ STAGE(answer_error)
 		return finish(OUTCOME_DROP_RATE_LIMIT, XDP_DROP);
 	if (from_here(&s->packet))
 		drop_alias(ctx, &s->packet);
+
 	restore_seq(ctx, &s->packet);
 	if (!strip_options(ctx, &s->packet) || !make_error(ctx, s, 0))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+
 	/* Recorded here and not by is_recorded, which forwarded packets pass too. */
 	if (s->answer == ANSWER_TOO_BIG)
 		note_packet(&s->packet, OUTCOME_ANSWER_TOO_BIG, s->packet.in);
+
 	return answer_by(ctx, s->packet.in, answered(s->answer));
 }
 
@@ -192,6 +196,7 @@ STAGE(icmp)
 		return relay_error(ctx, s);
 	if (s->packet.family == FAMILY_V6 && !options_length(&s->packet) && is_lapsed_ndp(ctx))
 		return finish(OUTCOME_DROP_LEASE, XDP_DROP);
+
 	return finish(OUTCOME_PASS_PROTOCOL, XDP_PASS);
 }
 
@@ -215,6 +220,7 @@ static __always_inline int after_chain(struct context *ctx, struct scratch *s, e
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (parsed == PARSED_TRANSPORT)
 		note_chunk(ctx, p);
+
 	begin(ctx, p);
 
 	switch (parsed) {
@@ -244,10 +250,12 @@ int parse_rest(struct context *ctx)
 
 	if (!s)
 		return verdict_of(XDP_DROP);
+
 	if (!AT_TC && parsed == PARSED_SPLIT) {
 		issue_receipt(ctx, false);
 		return XDP_PASS;
 	}
+
 	return end(ctx, &s->packet, after_chain(ctx, s, parsed));
 }
 

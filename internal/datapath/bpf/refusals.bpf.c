@@ -59,6 +59,7 @@ static __always_inline void count_dropped(const struct sending *s)
 		bpf_map_update_elem(&refusals, &key, &zero, BPF_NOEXIST);
 		count = bpf_map_lookup_elem(&refusals, &key);
 	}
+
 	if (count)
 		__sync_fetch_and_add(count, s->dropped);
 }
@@ -98,6 +99,7 @@ int queue_flushed(__u64 *arguments)
 
 	if (!t || (!s.dropped && !READ(t->ongoing)) || !runs_ours(from))
 		return 0;
+
 	s.ifindex = to->ifindex;
 	report(&s);
 	return 0;
@@ -123,6 +125,7 @@ int verdict_failed(__u64 *arguments)
 		s.failure = FAILED_REDIRECT;
 		s.error = ENOSYS;
 	}
+
 	report(&s);
 	return 0;
 }

@@ -21,11 +21,13 @@ static __always_inline int send_handed(struct __sk_buff *skb, void *frame)
 
 	if (!d)
 		return XDP_DROP;
+
 	verdict = row == ROW_LO ? loop_back(macs) : transmit(skb, macs, d, hop, 0);
 	if ((skb->vlan_present && bpf_skb_vlan_pop(skb)) || bpf_skb_store_bytes(skb, 0, macs, sizeof(macs), 0)) {
 		finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 		return XDP_DROP;
 	}
+
 	return verdict;
 }
 
@@ -38,10 +40,12 @@ int take_from_xdp(struct __sk_buff *skb)
 
 	if (data + ETH_HLEN > (void *)(long)skb->data_end)
 		return TC_ACT_UNSPEC;
+
 	if (is_carrier(data)) {
 		clone_pieces(skb);
 		return TC_ACT_SHOT;
 	}
+
 	if (is_handed_over(data))
 		return handed_row(data) == ROW_ENTRY ? to_entry(skb) : verdict_of(send_handed(skb, data));
 
@@ -50,6 +54,7 @@ int take_from_xdp(struct __sk_buff *skb)
 		return to_entry(skb);
 	if (replay(skb))
 		return TC_ACT_SHOT;
+
 	return lacks_receipt(skb, mac) ? to_entry(skb) : TC_ACT_UNSPEC;
 }
 

@@ -28,6 +28,7 @@ __noinline __u32 next_option(const struct options *options, __u32 at)
 {
 	if (!options || at > MAX_TCP_OPTIONS - TCP_OPTION_MSS_LENGTH)
 		return NO_MSS;
+
 	switch (options->byte[at]) {
 	case TCP_OPTION_END:
 		return NO_MSS;
@@ -38,6 +39,7 @@ __noinline __u32 next_option(const struct options *options, __u32 at)
 			return NO_MSS;
 		return MSS_FOUND | (at + 2);
 	}
+
 	return options->byte[at + 1] < 2 ? NO_MSS : at + options->byte[at + 1];
 }
 
@@ -64,12 +66,14 @@ static __always_inline void lower_mss(struct __sk_buff *skb, __u32 tcp, __u32 at
 
 	if (bpf_skb_load_bytes(skb, at, &was, sizeof(was)) || bpf_ntohs(was) <= most)
 		return;
+
 	from = was, to = now;
 	if ((at - tcp) & 1) /* it straddles two 16-bit words of the sum */
 		from = __builtin_bswap16(was), to = __builtin_bswap16(now);
 	if (bpf_l4_csum_replace(skb, tcp + TCP_CHECK, from, to, sizeof(to)) ||
 	    bpf_skb_store_bytes(skb, at, &now, sizeof(now), 0))
 		return;
+
 	count = bpf_map_lookup_elem(&clamped, &zero);
 	if (count)
 		++*count;
@@ -85,15 +89,19 @@ static __always_inline void clamp_tcp(struct __sk_buff *skb, __u32 tcp, __u16 mo
 		return;
 	if (!(((__u8 *)&header)[TCP_FLAGS] & TCP_FLAG_SYN_BIT))
 		return;
+
 	length = header.doff * 4;
 	if (length <= sizeof(header) || length > sizeof(header) + MAX_TCP_OPTIONS)
 		return;
+
 	length -= sizeof(header);
 	asm volatile("" : "+r"(length));
+
 	if (length == 0 || length > MAX_TCP_OPTIONS)
 		return;
 	if (bpf_skb_load_bytes(skb, tcp + sizeof(header), &options, length))
 		return;
+
 	at = find_mss(&options);
 	if (at)
 		lower_mss(skb, tcp, tcp + sizeof(header) + at, most);
@@ -108,6 +116,7 @@ static __always_inline void clamp(struct __sk_buff *skb)
 	set = bpf_map_lookup_elem(&settings, &zero);
 	if (!set)
 		return;
+
 	tcp = find_tcp(skb, &from);
 	most = skb->protocol == bpf_htons(ETH_P_IP) ? set->mss4 : set->mss6;
 	if (tcp && most && bpf_map_lookup_elem(&vips, &from))

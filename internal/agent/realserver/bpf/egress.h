@@ -19,6 +19,7 @@ static __always_inline __u32 find_tcp(struct __sk_buff *skb, union addr *from)
 		v4_addr(from, ip.saddr);
 		return ETH_HLEN + ip.ihl * 4;
 	}
+
 	if (skb->protocol == bpf_htons(ETH_P_IPV6)) {
 		struct ipv6hdr ip;
 
@@ -27,5 +28,6 @@ static __always_inline __u32 find_tcp(struct __sk_buff *skb, union addr *from)
 		__builtin_memcpy(from, &ip.saddr, sizeof(*from));
 		return ETH_HLEN + sizeof(ip);
 	}
+
 	return 0;
 }

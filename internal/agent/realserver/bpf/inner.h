@@ -33,16 +33,20 @@ static __always_inline enum outcome parse_inner(const struct frame *f, struct tu
 	} else {
 		return OUTCOME_PASS_OPTIONS;
 	}
+
 	if (t->inner + length > t->end)
 		return OUTCOME_PASS_MALFORMED;
+
 	/* With rx-udp-gro-forwarding or rx-gro-list, GRO puts many datagrams of GUE behind one header. */
 	if (is_gso(f) && t->inner + length != t->end)
 		return OUTCOME_PASS_MALFORMED;
+
 	/* A remote checksum inside the IP header could overwrite the address that is looked up below. */
 	if (t->field && (t->start < header || t->field + 2U > length))
 		return OUTCOME_PASS_MALFORMED;
 	if (!bpf_map_lookup_elem(&vips, &to))
 		return OUTCOME_PASS_NOT_VIP;
+
 	t->end = t->inner + length;
 	return OUTCOMES;
 }
@@ -57,9 +61,11 @@ static __always_inline enum outcome verify(const struct frame *f, struct tunnel 
 		return OUTCOMES;
 	if (t->protocol == IPPROTO_UDP)
 		pseudo = t->pseudo + bpf_htons(IPPROTO_UDP);
+
 	sum = sum_of(f, t->header, t->check_end - t->header);
 	if (sum == SUM_FAILED)
 		return OUTCOME_DROP_INTERNAL;
+
 	return fold(sum + pseudo) ? OUTCOME_DROP_CHECKSUM : OUTCOMES;
 }
 
@@ -72,14 +78,17 @@ static __always_inline enum outcome complete_checksum(const struct frame *f, str
 
 	if (!t->field || is_gso(f))
 		return OUTCOMES;
+
 	sum = sum_of(f, from, t->end - from);
 	if (sum == SUM_FAILED)
 		return OUTCOME_DROP_INTERNAL;
+
 	check = fold(sum);
 	if (!check)
 		check = 0xffff; /* the same number; a zero would say that UDP has none */
 	if (!store(f, t->inner + t->field, &check, sizeof(check)))
 		return OUTCOME_DROP_INTERNAL;
+
 	return OUTCOMES;
 }
 
@@ -104,14 +113,17 @@ static __always_inline enum outcome carry_ecn(const struct frame *f, struct tunn
 
 	if (!load(f, t->inner, &ip, sizeof(ip)))
 		return OUTCOME_DROP_INTERNAL;
+
 	was = ip.tos >> shift & ECN_MASK;
 	ecn = decapsulated_ecn(t->tos & ECN_MASK, was);
 	if (ecn == ~0U)
 		return OUTCOME_DROP_ECN;
 	if (ecn == was)
 		return OUTCOMES;
+
 	ip.tos ^= (was ^ ecn) << shift;
 	if (v4)
 		ip.check = adjusted(ip.check, replaced16(bpf_htons(was), bpf_htons(ecn)));
+
 	return store(f, t->inner, &ip, sizeof(ip)) ? OUTCOMES : OUTCOME_DROP_INTERNAL;
 }

@@ -44,6 +44,7 @@ static __always_inline enum outcome outer_v4(const struct frame *f, struct tunne
 		return OUTCOME_PASS_MALFORMED;
 	if (!is_tunnel(ip.protocol) || ip.ihl != 5)
 		return OUTCOME_PASS_OTHER;
+
 	v4_addr(&t->source, ip.saddr);
 	v4_addr(&t->destination, ip.daddr);
 	t->pseudo = bpf_csum_diff(NULL, 0, &ip.saddr, 8, 0);
@@ -52,8 +53,10 @@ static __always_inline enum outcome outer_v4(const struct frame *f, struct tunne
 	t->header = ETH_HLEN + sizeof(ip);
 	t->end = ETH_HLEN + bpf_ntohs(ip.tot_len);
 	t->is_first = !(ip.frag_off & bpf_htons(IP_OFFSET));
+
 	if (ip.frag_off & bpf_htons(IP_MORE_FRAGMENTS | IP_OFFSET))
 		return OUTCOME_PASS_FRAGMENT;
+
 	return OUTCOMES;
 }
 
@@ -65,6 +68,7 @@ static __always_inline enum outcome outer_v6(const struct frame *f, struct tunne
 		return OUTCOME_PASS_MALFORMED;
 	if (!is_tunnel(ip.nexthdr) && ip.nexthdr != IPPROTO_FRAGMENT)
 		return OUTCOME_PASS_OTHER;
+
 	__builtin_memcpy(&t->source, &ip.saddr, sizeof(t->source));
 	__builtin_memcpy(&t->destination, &ip.daddr, sizeof(t->destination));
 	t->pseudo = bpf_csum_diff(NULL, 0, (__be32 *)&ip.saddr, 32, 0);
@@ -72,8 +76,10 @@ static __always_inline enum outcome outer_v6(const struct frame *f, struct tunne
 	t->tos = ip.priority << 4 | ip.flow_lbl[0] >> 4;
 	t->header = ETH_HLEN + sizeof(ip);
 	t->end = t->header + bpf_ntohs(ip.payload_len);
+
 	if (ip.nexthdr == IPPROTO_FRAGMENT)
 		return OUTCOME_PASS_FRAGMENT;
+
 	return OUTCOMES;
 }
 
@@ -84,11 +90,14 @@ static __always_inline enum outcome parse_outer(const struct frame *f, struct tu
 
 	if (!load(f, 0, &eth, sizeof(eth)))
 		return OUTCOME_PASS_OTHER;
+
 	if (eth.h_proto == bpf_htons(ETH_P_IP))
 		o = outer_v4(f, t);
 	else if (eth.h_proto == bpf_htons(ETH_P_IPV6))
 		o = outer_v6(f, t);
+
 	if (o == OUTCOMES && (t->end < t->header || t->end > length_of(f)))
 		return OUTCOME_PASS_MALFORMED;
+
 	return o;
 }

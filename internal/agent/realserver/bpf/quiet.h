@@ -33,14 +33,18 @@ static __always_inline bool is_quiet_refusal(struct __sk_buff *skb)
 
 	if (skb->len > MAX_EMPTY_SEGMENT)
 		return false;
+
 	at = find_tcp(skb, &from);
 	if (!at || bpf_skb_load_bytes(skb, at, &tcp, sizeof(tcp)) || !refuses_client(&tcp))
 		return false;
+
 	port = bpf_ntohs(tcp.source);
 	if (!bpf_map_lookup_elem(&quiet, &port) || !bpf_map_lookup_elem(&vips, &from))
 		return false;
+
 	count = bpf_map_lookup_elem(&quieted, &zero);
 	if (count)
 		++*count;
+
 	return true;
 }

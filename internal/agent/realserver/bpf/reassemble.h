@@ -59,12 +59,14 @@ static __always_inline struct partial *partial_of(const struct iphdr *ip, bool f
 	asm volatile("" : "+r"(row));
 	if (!all || row >= PARTIALS)
 		return NULL;
+
 	p = &all->partial[row];
 	in_use = p->since && now - p->since < PARTIAL_TIME;
 	if (in_use && p->id == ip->id && p->source == ip->saddr && p->destination == ip->daddr && p->protocol == ip->protocol)
 		return p;
 	if (in_use && p->for_vip && !for_vip)
 		return NULL;
+
 	__builtin_memset(p, 0, offsetof(struct partial, payload));
 	p->since = now;
 	p->source = ip->saddr;
@@ -126,15 +128,18 @@ static __always_inline enum outcome add_fragment(const struct frame *f, bool for
 
 	if (!load(f, ETH_HLEN, &ip, sizeof(ip)))
 		return OUTCOME_PASS_FRAGMENT;
+
 	offset = (bpf_ntohs(ip.frag_off) & IP_OFFSET) * 8;
 	length = bpf_ntohs(ip.tot_len) - sizeof(ip);
 	last = !(ip.frag_off & bpf_htons(IP_MORE_FRAGMENTS));
 	if (!length || length > LONGEST_PAYLOAD || offset + length > LONGEST_PAYLOAD || (!last && length % 8) ||
 	    (!offset && !for_vip) || ETH_HLEN + sizeof(ip) + length > length_of(f))
 		return OUTCOME_PASS_FRAGMENT;
+
 	p = partial_of(&ip, for_vip);
 	if (!p)
 		return OUTCOME_PASS_FRAGMENT;
+
 	p->for_vip |= for_vip;
 	if (!(last && p->length) && take_blocks(p, offset / 8, (offset + length + 7) / 8)) {
 		if (!load(f, ETH_HLEN + sizeof(ip), p->payload + bounded(offset + 1) - 1, bounded(length)))
@@ -142,8 +147,10 @@ static __always_inline enum outcome add_fragment(const struct frame *f, bool for
 		p->ecn |= ip.tos & ECN_MASK;
 		p->length |= last ? offset + length : 0;
 	}
+
 	if (!is_complete(p))
 		return p->for_vip ? OUTCOME_HOLD_FRAGMENT : OUTCOME_PASS_FRAGMENT;
+
 	p->since = 0;
 	return grow_into(f, &ip, p) ? OUTCOMES : OUTCOME_DROP_REASSEMBLY;
 }

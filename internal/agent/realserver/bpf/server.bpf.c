@@ -137,6 +137,7 @@ static __always_inline enum outcome decapsulate_at_tc(struct __sk_buff *skb, boo
 		o = make_whole(&f, &t);
 	if (o == OUTCOMES)
 		o = admit(&f, &t);
+
 	return o == OUTCOMES ? unpack(&f, &t) : o;
 }
 
@@ -179,6 +180,7 @@ int drover_decap_rest(struct __sk_buff *skb)
 	count(o);
 	if (!was_fragment)
 		count_left_to_tc();
+
 	return verdict_at_tc(o);
 }
 

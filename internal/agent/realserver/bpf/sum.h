@@ -17,6 +17,7 @@ static __always_inline __u64 sum_in_pieces(const struct frame *f, __u32 offset, 
 	piece = bpf_map_lookup_elem(&pieces, &zero);
 	if (!piece)
 		return SUM_FAILED;
+
 	for (int i = 0; i < 65536 / PIECE && length >= PIECE; i++) {
 		if (!load(f, offset, piece->byte, PIECE))
 			return SUM_FAILED;
@@ -24,15 +25,19 @@ static __always_inline __u64 sum_in_pieces(const struct frame *f, __u32 offset, 
 		offset += PIECE;
 		length -= PIECE;
 	}
+
 	if (!length)
 		return sum;
+
 	/* length is 1 to 511. The mask shows that to the verifier, and the barrier keeps the compiler from dropping it. */
 	asm volatile("" : "+r"(length));
 	length = ((length - 1) & (PIECE - 1)) + 1;
 	if (!load(f, offset, piece->byte, length))
 		return SUM_FAILED;
+
 	for (int i = 0; i < 3; i++)
 		piece->byte[length + i] = 0;
+
 	return bpf_csum_diff(NULL, 0, (__be32 *)piece->byte, (length + 3) & ~3, sum);
 }
 

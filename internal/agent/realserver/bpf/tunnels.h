@@ -30,17 +30,20 @@ static __always_inline enum outcome parse_gre(const struct frame *f, struct tunn
 		return OUTCOME_PASS_MALFORMED;
 	if (gre.flags & ~bpf_htons(GRE_CHECKSUM))
 		return OUTCOME_PASS_OPTIONS; /* keys and sequence numbers, version 1, routing */
+
 	if (gre.protocol == bpf_htons(ETH_P_IP))
 		t->inner_protocol = IPPROTO_IPIP;
 	else if (gre.protocol == bpf_htons(ETH_P_IPV6))
 		t->inner_protocol = IPPROTO_IPV6;
 	else
 		return OUTCOME_PASS_OPTIONS;
+
 	t->inner = t->header + sizeof(gre);
 	if (gre.flags) {
 		t->inner += GRE_CHECKSUM_LENGTH;
 		t->check_end = t->end;
 	}
+
 	t->outcome = OUTCOME_DECAP_GRE;
 	return OUTCOMES;
 }
@@ -74,12 +77,15 @@ static __always_inline enum outcome parse_gue_options(const struct frame *f, str
 		return OUTCOME_PASS_MALFORMED;
 	if (remote.private != bpf_htonl(GUE_REMOTE_CHECKSUM))
 		return OUTCOME_PASS_OPTIONS;
+
 	t->start = bpf_ntohs(remote.start);
 	t->field = bpf_ntohs(remote.field);
 	t->inner += sizeof(remote);
+
 	/* The checksum field must be an aligned word inside the summed range. */
 	if (!t->field || t->field < t->start || (t->field - t->start) & 1)
 		return OUTCOME_PASS_MALFORMED;
+
 	return OUTCOMES;
 }
 
@@ -93,6 +99,7 @@ static __always_inline enum outcome parse_gue(const struct frame *f, struct tunn
 
 	if (!load(f, t->header, &h, sizeof(h)))
 		return OUTCOME_PASS_OTHER;
+
 	port = bpf_ntohs(h.udp.dest);
 	if (!bpf_map_lookup_elem(&gue_ports, &port))
 		return OUTCOME_PASS_OTHER;
@@ -100,11 +107,13 @@ static __always_inline enum outcome parse_gue(const struct frame *f, struct tunn
 		return OUTCOME_PASS_MALFORMED;
 	if (h.gue.version || h.gue.control)
 		return OUTCOME_PASS_OPTIONS;
+
 	t->end = t->header + bpf_ntohs(h.udp.len);
 	if (h.udp.check) { /* a zero checksum is allowed over IPv6 too (RFC 6935) */
 		t->check_end = t->end;
 		t->pseudo += h.udp.len;
 	}
+
 	t->inner = t->header + sizeof(h);
 	t->inner_protocol = h.gue.protocol;
 	t->outcome = OUTCOME_DECAP_GUE;

@@ -98,6 +98,7 @@ __noinline __u32 search_tree(__u32 tree, __u64 x)
 
 	if (!t || !READ(t->layers))
 		return 0;
+
 	for (__u32 layer = 0; layer < ACCESS_LAYERS; layer++) {
 		__u32 node = READ(t->first[layer]) + i;
 		struct access_node *n;
@@ -109,6 +110,7 @@ __noinline __u32 search_tree(__u32 tree, __u64 x)
 			return 0;
 		i = i * ACCESS_KEYS + last_not_above(n, x);
 	}
+
 	return node_key(READ(t->leaves) + i / ACCESS_KEYS, i);
 }
 
@@ -120,15 +122,18 @@ static __always_inline __u32 search_v4(__u32 half, __u32 address)
 
 	if (!found)
 		return 0;
+
 	at = READ(*found);
 	if (at & ACCESS_CROWDED)
 		return search_tree(half * ACCESS_TREES, address);
 	if (!(at & ACCESS_LINE))
 		return at;
+
 	node = at & ~ACCESS_LINE;
 	n = bpf_map_lookup_elem(&access_nodes, &node);
 	if (!n)
 		return 0;
+
 	at = last_not_above(n, (__u64)(address & 0xffff) << 32 | 0xffffffff);
 	return (__u32)READ(n->key[at % ACCESS_KEYS]);
 }
@@ -219,6 +224,7 @@ __noinline int is_denied(const struct packet *p, __u32 ifindex)
 
 	if (!p || !k)
 		return 0;
+
 	half = READ(k->access) & 1;
 	found = try_first_rules(p, ifindex, half);
 	if (!is_decided(found)) {
@@ -227,8 +233,10 @@ __noinline int is_denied(const struct packet *p, __u32 ifindex)
 		bpf_loop(MAX_ACCESS_RULES, try_next_rule, &w, 0);
 		found = w.found;
 	}
+
 	if (!(found & RULE_MATCHED))
 		return 0;
+
 	count_hits(RULE_ROW(found), 1);
 	return found & RULE_DENIES ? 1 : 0;
 }

@@ -49,9 +49,11 @@ static __always_inline bool is_known_after_all(struct packet *p, const struct co
 	p->flags &= ~PACKET_UNSEARCHED;
 	if (tagged(hash, &word) || SPILLS(word) || tagged(destination_hash(p), &unused))
 		return find_current(p, &slot, k);
+
 	slot = free_near(home_of(hash), word);
 	if (slot)
 		prefetch_entry(slot);
+
 	hash_packet(p);
 	return false;
 }
@@ -69,6 +71,7 @@ static __always_inline int admit_new(struct context *ctx, struct scratch *s)
 		return tail_call(ctx, STAGE_KNOWN);
 	if (may_be_expected(s, service, READ(k->uses)) && is_expected(s, READ(k->now)) && is_for_us(ctx, p))
 		return tail_call(ctx, STAGE_FTP);
+
 	if (!service) {
 		struct asker client = {};
 
@@ -78,15 +81,18 @@ static __always_inline int admit_new(struct context *ctx, struct scratch *s)
 			return to_asker(ctx, s, &client);
 		return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
 	}
+
 	if (!is_for_us(ctx, p))
 		return pass_other_mac(p, k);
 	if (is_standby(&p->destination, k))
 		return on_standby(p, p->flags & PACKET_SYN);
 	if (access_denies(p, k))
 		return finish(OUTCOME_DROP_ACCESS, XDP_DROP);
+
 	s->service = *service;
 	if (has_splices(s) && (ended = greet(ctx, s, k)))
 		return ended;
+
 	if (unlikely(s->service.flags & SERVICE_ECMP)) {
 		if ((ended = without_peers_entry(ctx, s, k)))
 			return ended;
@@ -95,6 +101,7 @@ static __always_inline int admit_new(struct context *ctx, struct scratch *s)
 			return without_entry(ctx, s, OUTCOME_PASS_NO_CONN);
 		return no_connection(ctx, s, k);
 	}
+
 	/* An FTP server's data connection to its client is either this host's own or returns without our help. */
 	if (p->sport == bpf_htons(FTP_DATA_PORT))
 		return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
@@ -102,11 +109,14 @@ static __always_inline int admit_new(struct context *ctx, struct scratch *s)
 		return finish(OUTCOME_DROP_OVERLOAD, XDP_DROP);
 	if (READ(k->limit_rate) && is_over_limit(p))
 		return finish(OUTCOME_DROP_LIMIT, XDP_DROP);
+
 	note_pace(s->service.id, k);
 	s->controller.index = 0;
+
 	if (s->service.flags & SERVICE_PERSISTENT)
 		return tail_call(ctx, STAGE_PERSIST);
 	if (s->key.protocol && s->key.port != p->dport)
 		return refuse(ctx, s); /* other ports need persistence */
+
 	return schedule(ctx, &s->service);
 }

@@ -42,6 +42,7 @@ __noinline int update_defences(struct control *c)
 
 	if (!pl || !c)
 		return 0;
+
 	available = READ(pl->live) < conn_capacity ? conn_capacity - (__u32)READ(pl->live) : 0;
 	threshold = tuned(c, TUNE_AMEMTHRESH);
 	scarce = available < threshold;
@@ -49,6 +50,7 @@ __noinline int update_defences(struct control *c)
 		defence |= DEFENCE_ENTRIES;
 	if (is_on(c, TUNE_SECURE_TCP, scarce))
 		defence |= DEFENCE_STATES;
+
 	WRITE(c->defence, defence);
 	WRITE(c->drop_rate, drop_rate_of(c, threshold, available));
 	return 0;

@@ -44,10 +44,12 @@ __noinline int apply_rule(const struct packet *p, struct marking *m)
 
 	if (!p || !m)
 		return 0;
+
 	row = m->row; /* Linux 6.1 takes keys from the stack, and not from memory of an argument */
 	r = bpf_map_lookup_elem(&mark_rules, &row);
 	if (!r)
 		return 0;
+
 	miss = differs(&p->source, &r->source_mask, &r->source) |
 	       differs(&p->destination, &r->destination_mask, &r->destination);
 	if (r->family)
@@ -60,6 +62,7 @@ __noinline int apply_rule(const struct packet *p, struct marking *m)
 		miss |= outside(bpf_ntohs(p->sport), r->sports) | outside(bpf_ntohs(p->dport), r->dports);
 	if (miss)
 		return 0;
+
 	__sync_fetch_and_add(&r->hits, 1);
 	m->mark = (m->mark & ~r->mask) ^ r->value;
 	m->matched++;

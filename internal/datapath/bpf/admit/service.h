@@ -28,8 +28,10 @@ static __always_inline struct service *service_at(struct service_key *key, const
 	/* If the lookup has seen a deletion, then the read after it must see the new epoch. */
 	missed = key->epoch;
 	FENCE(missed);
+
 	if (READ(k->epoch) == missed)
 		return NULL;
+
 	key->epoch = READ(k->epoch);
 	return bpf_map_lookup_elem(&services, key);
 }
@@ -74,22 +76,28 @@ static __always_inline struct service *find_service(struct scratch *s, __u32 mar
 
 	if (!k)
 		return NULL;
+
 	service = mark ? service_of_mark(s, mark, k) : NULL;
 	if (service)
 		return service;
+
 	key->addr = p->destination;
 	*(pair32 *)&key->port = p->dport | (__u32)KIND(p) << 16; /* one store, because the hash loads it as one */
+
 	if (p->flags & PACKET_OPENS)
 		prefetch_home(source_hash(p));
+
 	service = service_at(key, k);
 	if (!service && uses & USES_FTP && may_be_ftp_data(p)) {
 		key->port = bpf_htons(FTP_PORT);
 		service = service_at(key, k);
 	}
+
 	if (!service && uses & USES_ANY_PORT) {
 		key->port = 0;
 		service = service_at(key, k);
 	}
+
 	return service;
 }
 
@@ -100,11 +108,13 @@ static __always_inline struct service *service_of(struct context *ctx, struct sc
 
 	if (!k)
 		return NULL;
+
 	uses = READ(k->uses);
 	if (uses & USES_HOST_MARKS && from_here(&s->packet))
 		mark = socket_mark(ctx);
 	if (uses & USES_MARKS)
 		mark = mark_of(&s->packet, mark);
+
 	s->packet.mark = mark;
 	return find_service(s, mark, uses);
 }

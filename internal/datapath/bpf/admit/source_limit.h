@@ -28,9 +28,11 @@ __noinline int is_over_limit(const struct packet *p)
 
 	if (!p || !k || !READ_ACQUIRE(k->limit_rate))
 		return 0;
+
 	source = p->source;
 	if (p->family == FAMILY_V6)
 		source.half[1] = 0;
+
 	now = READ(k->now);
 	most = (__u64)READ(k->limit_burst) * 1000;
 	b = bpf_map_lookup_elem(&sources, &source);
@@ -39,10 +41,12 @@ __noinline int is_over_limit(const struct packet *p)
 		bpf_map_update_elem(&sources, &source, &fresh, BPF_ANY);
 		return 0;
 	}
+
 	/* A token a second is one thousandth a millisecond. */
 	tokens = READ(b->tokens) + (__u64)(now - READ(b->filled)) * READ(k->limit_rate);
 	if (tokens > most)
 		tokens = most;
+
 	WRITE(b->filled, now);
 	WRITE(b->tokens, tokens < 1000 ? tokens : tokens - 1000);
 	return tokens < 1000;

@@ -30,10 +30,12 @@ static __always_inline int renew(struct conn *c, __u32 index, __u64 old, const s
 
 	adopt_splice(a, index, old);
 	WRITE(c->seen, READ(k->now));
+
 	if (STATE_LIFE(old) != LIFE_LIVE || __sync_val_compare_and_swap(&c->state, old, word) != old)
 		return ADOPTION_OURS;
 	if (c->family & FAMILY_TEMPLATE)
 		return ADOPTION_DONE;
+
 	count_half_open(old, word);
 	count_move(index, a->slot, old, word);
 	return ADOPTION_DONE;
@@ -57,9 +59,11 @@ __noinline int adopt_binding(__u32 index, __u64 state)
 
 	if (holder == index || !other)
 		return holder == index;
+
 	word = READ_ACQUIRE(other->state);
 	if (!is_fullnat(word) || is_closed(state) || !(word & STATE_FLAG_ADOPTED || is_closed(word)))
 		return 0;
+
 	expire_if(holder, word);
 	return claim_binding(index, state) == index;
 }
@@ -84,15 +88,18 @@ static __always_inline int begin_adopted(const struct packet *p, const struct ad
 
 	if (!index || !c)
 		return ADOPTION_FULL;
+
 	state = (READ(c->state) & STATE_GENERATION_BITS) | adopted_word(a) |
 		(__u64)(adopted_forwarding(a, d) & 3) << STATE_FORWARD_SHIFT;
 	if (!sees_replies(adopted_forwarding(a, d)) && !(p->family & FAMILY_TEMPLATE))
 		state |= STATE_FLAG_NOOUTPUT;
+
 	state = with_life(state, LIFE_NEW);
 	fill_tuple(c, p);
 	c->dest = a->slot;
 	c->seen = now;
 	adopt_splice(a, index, state);
+
 	if (b) {
 		b->addr = a->local;
 		b->port = a->lport;
@@ -101,9 +108,11 @@ static __always_inline int begin_adopted(const struct packet *p, const struct ad
 			return ADOPTION_OURS;
 		}
 	}
+
 	inserted = insert(p, hash, c, index, state);
 	if (b && inserted != INSERTED)
 		unbind(index, state);
+
 	switch (inserted) {
 	case INSERTED:
 		return ADOPTION_DONE;
@@ -143,11 +152,13 @@ __noinline int merge_report(const struct adopted *a, const struct packet *p, __u
 
 	if (!a || !p || !d || !c || !k)
 		return ADOPTION_NO_SERVER;
+
 	/* This program can be preempted for longer than a pin lasts. So it checks the key again, and swaps only if the
 	 * state word is still this one. */
 	state = READ(c->state);
 	if (!belongs(p, slot))
 		return ADOPTION_OURS;
+
 	same = READ(c->dest) == a->slot && (c->family & FAMILY_TEMPLATE || has_binding(SLOT_INDEX(slot), state, a));
 	if (d->ecmp && same && joins_closes(c, SLOT_INDEX(slot), state, a, k))
 		return ADOPTION_DONE;
@@ -155,10 +166,12 @@ __noinline int merge_report(const struct adopted *a, const struct packet *p, __u
 		return ADOPTION_OURS;
 	if (same)
 		return renew(c, SLOT_INDEX(slot), state, a, k);
+
 	/* The peer reports the end of an older connection; the client has opened a new one since. UDP is always inactive,
 	 * but its replies go to the peer's new port. */
 	if (!d->ecmp && a->state & STATE_FLAG_INACTIVE && !(a->lport && a->protocol == IPPROTO_UDP))
 		return ADOPTION_OURS;
+
 	expire_if(SLOT_INDEX(slot), state);
 	return NOT_MERGED;
 }
@@ -174,11 +187,13 @@ static __always_inline int adopt(const struct adopted *a)
 
 	if (!k || !d || !(d->flags & DEST_USED) || !same_addr(&d->addr, &a->server))
 		return ADOPTION_NO_SERVER;
+
 	/* FULLNAT needs both a binding and the maps for it. */
 	if (!(a->family & FAMILY_TEMPLATE) && (a->lport ? !has_fullnat : forwarding_to(d) == FORWARD_FULLNAT))
 		return ADOPTION_NO_SERVER;
 	if (a->state & STATE_FLAG_SPLICED && !splicing)
 		return ADOPTION_NO_SERVER; /* it waits until a service here needs the maps */
+
 	p.source = a->client;
 	p.destination = a->vaddr;
 	p.sport = a->cport;

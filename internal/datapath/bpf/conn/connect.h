@@ -84,6 +84,7 @@ static __always_inline __u64 link_template(const struct scratch *s, __u32 index)
 
 	if (!s->controller.index || !t || !owner)
 		return 0;
+
 	__sync_fetch_and_add(&t->hop, 1);
 	FENCE(index); /* an add without a result orders nothing on arm64 */
 	state = READ(t->state);
@@ -92,6 +93,7 @@ static __always_inline __u64 link_template(const struct scratch *s, __u32 index)
 		__sync_fetch_and_add(&t->hop, -1);
 		return 0;
 	}
+
 	*owner = s->controller;
 	return STATE_FLAG_CONTROLLED;
 }
@@ -181,6 +183,7 @@ static __always_inline int connect(struct context *ctx, struct scratch *s)
 
 	if (!d || !k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	now = READ(k->now);
 	if (!serves(d, &s->key))
 		return finish(OUTCOME_DROP_CONTENDED, XDP_DROP);
@@ -192,22 +195,27 @@ static __always_inline int connect(struct context *ctx, struct scratch *s)
 		keep_busy(d, now);
 	if (!may_create_entry(p, k))
 		return without_entry(ctx, s, OUTCOME_DROP_HALF_OPEN);
+
 	hash = source_hash(p);
 	index = take_entry(hash, now, true);
 	if (!index) {
 		end_half_open(hash, now); /* the entry that this ends is free in a second */
 		return without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
 	}
+
 	c = conn_at(index);
 	if (!c)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	flags = link_template(s, index) | begin_splice(p, c, index);
 	WRITE(s->state, fill(c, p, d, slot, flags | own_port_flag(s, d) | (from_here(p) ? STATE_FLAG_LOCAL : 0), k));
 	state = READ(s->state); /* hides the value from the verifier, which would follow each possibility */
+
 	if (sees_replies(d->forwarding))
 		c->hop = client_hop(ctx, p);
 	if (is_fullnat(state) && (failure = bind_port(index, state, s->service.locals, now)))
 		return not_bound(failure, index, flags);
+
 	inserted = insert_uncounted(p, hash, c, index, state);
 	if (has_lived(inserted))
 		move_half_open(0, state);
@@ -217,6 +225,7 @@ static __always_inline int connect(struct context *ctx, struct scratch *s)
 		begin_controlled(index, state);
 	if (p->flags & PACKET_FIRST_FRAGMENT)
 		remember_fragment(p, s->fragment);
+
 	count_new(slot);
 	if (d->flags & DEST_PROBED && p->event == EVENT_SYN)
 		follow_syn(slot, index, is_busy(d));
@@ -226,6 +235,7 @@ static __always_inline int connect(struct context *ctx, struct scratch *s)
 		return tail_call(ctx, STAGE_ICMP); /* now the error finds its connection */
 	if (is_spliced(state))
 		return into_splice(ctx, p, index);
+
 	count_in(slot, p->length);
 	return deliver_on(ctx, p, c, index, d, state, now);
 }

@@ -28,10 +28,12 @@ static __always_inline int without_peers_entry(struct context *ctx, struct scrat
 			return without_entry(ctx, s, OUTCOME_FORWARD_ICMP);
 		return finish(OUTCOME_DROP_AWAIT, XDP_DROP);
 	}
+
 	if (p->protocol == IPPROTO_UDP)
 		return 0;
 	if (!(p->flags & PACKET_RST) && (p->flags & PACKET_SYN || knows_peers_choice(&s->service, k)))
 		return 0;
+
 	return overflowed() ? without_entry(ctx, s, OUTCOME_PASS_NO_CONN) : no_connection(ctx, s, k);
 }
 
@@ -47,11 +49,13 @@ static __always_inline int relay_by_hash(struct context *ctx, struct scratch *s)
 
 	if (!slot || !d || !serves(d, &s->key) || sees_replies(d->forwarding))
 		return finish(OUTCOME_DROP_AWAIT, XDP_DROP);
+
 	count_in(slot, p->length);
 	if (d->flags & DEST_LOCAL)
 		return finish(OUTCOME_PASS_LOCAL_SERVER, XDP_PASS);
 	if (d->forwarding == FORWARD_TUNNEL)
 		return into_tunnel(ctx, p, slot, OUTCOME_FORWARD_ICMP);
+
 	found = resolve_dest(ctx, d, now_ms(), &hop, &mtu);
 	return found == HOP_FOUND ? relay(ctx, p, NULL, hop) : unresolved(found);
 }

@@ -36,13 +36,17 @@ static __always_inline int from_client(struct context *ctx, const struct packet 
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (!(d->flags & DEST_AVAILABLE))
 		return server_gone(ctx, p, index, k);
+
 	count_in(slot, p->length);
 	observe(c, index, observation(p, false), d, k);
+
 	if (p->flags & PACKET_OPENS && d->flags & DEST_PROBED)
 		follow_syn(slot, index, false);
+
 	state = READ(c->state);
 	if (STATE_FORWARD(state) == FORWARD_MASQ || is_fullnat(state))
 		confirm_client_hop(ctx, c, READ(k->now));
+
 	return deliver_on(ctx, p, c, index, d, state, READ(k->now));
 }
 
@@ -61,6 +65,7 @@ static __always_inline int from_server(struct context *ctx, const struct packet 
 
 	if (!d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	count_out(d, slot, p->length);
 	if (p->flags & PACKET_RST && d->flags & DEST_PROBED && holds_refusal(index))
 		return finish(OUTCOME_DROP_REFUSAL, XDP_DROP);
@@ -68,6 +73,7 @@ static __always_inline int from_server(struct context *ctx, const struct packet 
 		observe(c, index, observation(p, true), d, k);
 	if (p->protocol == IPPROTO_UDP && READ(c->state) & STATE_FLAG_CONTROLLED)
 		mark_assured(index);
+
 	return to_client(ctx, p, c, index, READ(k->now));
 }
 
@@ -79,12 +85,14 @@ static __always_inline int follow_fullnat(struct context *ctx, const struct pack
 
 	if (!d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	if (slot_word & SLOT_REVERSE)
 		count_out(d, c->dest, p->length);
 	else if (d->flags & DEST_AVAILABLE)
 		count_in(c->dest, p->length);
 	else if (outcome == OUTCOME_FORWARD_FRAGMENT)
 		return finish(OUTCOME_DROP_SERVER_GONE, XDP_DROP);
+
 	return into_fullnat(ctx, p, c, slot_word, outcome);
 }
 
@@ -176,6 +184,7 @@ static __always_inline int forward_known(struct context *ctx, const struct packe
 		return into_stage(ctx, p, slot_word, STAGE_FTP);
 	if (needs_splice(c, p, false))
 		return into_splice(ctx, p, slot_word);
+
 	return from_client(ctx, p, c, SLOT_INDEX(slot_word), k);
 }
 
@@ -200,8 +209,10 @@ __noinline int end_reused(const struct packet *p)
 
 	if (!p || !k)
 		return 0;
+
 	c = find(p, &slot);
 	if (!c || slot & SLOT_REVERSE || !allows_reuse(c, READ(c->state), k))
 		return 0;
+
 	return expire(SLOT_INDEX(slot));
 }

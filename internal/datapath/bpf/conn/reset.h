@@ -56,11 +56,13 @@ static __always_inline bool make_reset4(struct context *ctx, const struct packet
 
 	if (!prepare_answer(ctx, p->family, 0, sizeof(*ip) + sizeof(*tcp), 0))
 		return false;
+
 	data = (void *)(long)ctx->data;
 	ip = data + ETH_HLEN;
 	tcp = (void *)(ip + 1);
 	if ((void *)(tcp + 1) > (void *)(long)ctx->data_end)
 		return false;
+
 	__builtin_memset(ip, 0, sizeof(*ip));
 	ip->version = 4;
 	ip->ihl = 5;
@@ -84,11 +86,13 @@ static __always_inline bool make_reset6(struct context *ctx, const struct packet
 
 	if (!prepare_answer(ctx, p->family, 0, sizeof(*ip) + sizeof(*tcp), 0))
 		return false;
+
 	data = (void *)(long)ctx->data;
 	ip = data + ETH_HLEN;
 	tcp = (void *)(ip + 1);
 	if ((void *)(tcp + 1) > (void *)(long)ctx->data_end)
 		return false;
+
 	__builtin_memset(ip, 0, sizeof(*ip));
 	ip->version = 6;
 	ip->payload_len = bpf_htons(sizeof(*tcp));
@@ -123,7 +127,9 @@ static __always_inline int reset(struct context *ctx, const struct packet *p)
 		expire(SLOT_INDEX(slot)); /* in ip_vs's state table, a client's RST would leave it half-open */
 	else if (c)
 		move_state(SLOT_INDEX(slot), IPPROTO_TCP, EVENT_RST, !!(slot & SLOT_REVERSE));
+
 	if (!make_reset(ctx, p))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+
 	return answer_by(ctx, p->in, OUTCOME_ANSWER_RESET);
 }

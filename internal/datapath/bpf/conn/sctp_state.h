@@ -93,12 +93,15 @@ __noinline __u64 next_sctp_state(__u64 word, __u32 event, __u32 from_server)
 
 	if (!t->from)
 		t = sctp_transitions[direction][CHUNK_DATA];
+
 	if (t[0].from >> state & 1)
 		state = t[0].to;
 	else if (t[1].from >> state & 1)
 		state = t[1].to;
+
 	if (from_server)
 		word &= ~STATE_FLAG_NOOUTPUT;
+
 	word = state == SCTP_ESTABLISHED ? word & ~STATE_FLAG_INACTIVE : word | STATE_FLAG_INACTIVE;
 	return with_state(word, state, sctp_timeout(state));
 }

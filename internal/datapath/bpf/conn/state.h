@@ -126,6 +126,7 @@ static __always_inline __u64 next_state(__u64 word, struct observation o, const 
 
 	if (unlikely(o.protocol == IPPROTO_SCTP))
 		return next_sctp_state(word, o.event, o.from_server);
+
 	if (o.protocol == IPPROTO_TCP) {
 		__u32 direction = FROM_CLIENT;
 
@@ -146,6 +147,7 @@ static __always_inline __u64 next_state(__u64 word, struct observation o, const 
 		}
 		word = is_active(state) ? word & ~STATE_FLAG_INACTIVE : word | STATE_FLAG_INACTIVE;
 	}
+
 	return with_state(word, state, timeout_of(k, d, o.protocol, state));
 }
 
@@ -189,9 +191,11 @@ static __always_inline bool try_move(struct conn *c, __u32 index, __u32 slot, __
 
 	if (STATE_LIFE(old) != LIFE_LIVE)
 		return true;
+
 	word = next_state(old, o, d, k);
 	if (may_be_sampled && is_sampled(old) && !is_closed(word))
 		word |= STATE_FLAG_SAMPLED;
+
 	MERGE(word);
 	if (word == old)
 		return true;
@@ -199,6 +203,7 @@ static __always_inline bool try_move(struct conn *c, __u32 index, __u32 slot, __
 		return false;
 	if (word & STATE_FLAG_CONTROLLED && (word & STATE_MASK) == TCP_ESTABLISHED)
 		mark_assured(index);
+
 	move_half_open(old, word);
 	count_move(index, slot, old, word);
 	return true;
@@ -214,6 +219,7 @@ __noinline int move_state(__u32 index, __u8 protocol, __u8 event, __u8 from_serv
 
 	if (!c || !k)
 		return 0;
+
 	for (int try = 0; try < 8; try++) {
 		__u64 old = READ(c->state);
 		__u32 slot = READ(c->dest); /* before the swap, as in expire */
@@ -222,6 +228,7 @@ __noinline int move_state(__u32 index, __u8 protocol, __u8 event, __u8 from_serv
 		if (!d || try_move(c, index, slot, old, o, d, k, true))
 			break;
 	}
+
 	return 0;
 }
 
@@ -273,14 +280,17 @@ static __always_inline bool allows_reuse(const struct conn *c, __u64 state, cons
 		return false;
 	if (needs_other_server(c, state))
 		return true;
+
 	if (tuned(k, TUNE_RESCHEDULE_CONN) || tuned(k, TUNE_EXPIRE_NODEST_CONN)) {
 		struct dest *d = dest_at(READ(c->dest));
 
 		if (d && !READ(d->weight) && !is_ftp_data(c, d, state))
 			return true;
 	}
+
 	if (state & STATE_FLAG_CONTROLLED)
 		return false;
+
 	switch (state & STATE_MASK) {
 	case TCP_TIME_WAIT:
 	case TCP_CLOSE:

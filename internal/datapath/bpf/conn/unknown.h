@@ -86,23 +86,28 @@ __noinline int waits_for_sync(struct context *ctx, const struct packet *p)
 
 	if (!p || !k || !news)
 		return true;
+
 	hash = waiter_hash(ctx, p);
 	number = hash % WAITER_SETS;
 	tag = hash >> 32 | 1;
 	set = bpf_map_lookup_elem(&waiters, &number);
 	if (!set)
 		return true;
+
 	now = READ(k->now);
 	behind = READ(k->await) || is_within(NEWS_TIME, READ(news->behind), now);
+
 	for (int i = 0; i < SET_WAITERS; i++) {
 		if (READ_ACQUIRE(set->row[i].tag) == tag)
 			return is_within(behind ? LONGEST_WAIT : SYNC_WAIT, READ(set->row[i].since), now);
 	}
+
 	at = READ(set->oldest);
 	if (at >= SET_WAITERS)
 		at = 0;
 	if (READ_ACQUIRE(set->row[at].tag) && is_within(WAITER_TIME, READ(set->row[at].since), now))
 		return behind || is_within(NEWS_TIME, READ(news->moved), now);
+
 	WRITE(set->oldest, at + 1);
 	WRITE(set->row[at].since, now);
 	__sync_lock_test_and_set(&set->row[at].tag, tag);

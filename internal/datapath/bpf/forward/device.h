@@ -42,6 +42,7 @@ static __always_inline __u32 search_rows(__u32 ifindex, bool may_take)
 		if (takes_row(row, ifindex, may_take))
 			return row;
 	}
+
 	return 0;
 }
 

@@ -26,11 +26,13 @@ static __always_inline __u32 mtu_for(struct context *ctx, const struct packet *p
 
 	if (p->length <= (mtu ?: SMALLEST_MTU))
 		return 0;
+
 	d = device_at(HOP_DEVICE(hop));
 	if (!d)
 		return 0;
 	if (!mtu)
 		mtu = READ(d->mtu);
+
 	return mtu && wire_length(ctx, p) > mtu ? mtu : 0;
 }
 
@@ -51,9 +53,11 @@ static __always_inline int to_server(struct context *ctx, const struct packet *p
 
 	if (p->hops <= 1)
 		return answer(ctx, p, &p->destination, ANSWER_TIME_EXCEEDED, 0);
+
 	r = resolve_dest(ctx, d, now, &hop, &mtu);
 	if (r != HOP_FOUND)
 		return unresolved(r);
+
 	mtu = mtu_for(ctx, p, hop, mtu);
 	if (mtu && !may_cut(ctx, p))
 		return answer(ctx, p, &p->destination, ANSWER_TOO_BIG, mtu);
@@ -63,6 +67,7 @@ static __always_inline int to_server(struct context *ctx, const struct packet *p
 		return send(ctx, p, hop, mtu, OUTCOME_FORWARD_STATELESS);
 	if (!translate(ctx, p, false, &d->addr, port))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	return send(ctx, p, hop, mtu, OUTCOME_FORWARD_MASQ_IN);
 }
 
@@ -78,11 +83,14 @@ static __always_inline int into_fullnat(struct context *ctx, const struct packet
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (p->hops <= 1)
 		return answer(ctx, p, &p->destination, ANSWER_TIME_EXCEEDED, 0);
+
 	s->packet = *p;
 	s->slot = slot;
 	s->outcome = outcome;
+
 	if (d->rip_family == c->family)
 		return tail_call(ctx, STAGE_FULLNAT);
+
 	return tail_call(ctx, outcome == OUTCOME_FORWARD_ICMP ? STAGE_NAT64_ERROR : STAGE_NAT64);
 }
 
@@ -108,13 +116,16 @@ static __always_inline int to_client(struct context *ctx, const struct packet *p
 		return to_local_client(ctx, p, c);
 	if (p->hops <= 1)
 		return answer(ctx, p, &c->vaddr, ANSWER_TIME_EXCEEDED, 0);
+
 	r = resolve_client(ctx, c, now, &hop);
 	if (r != HOP_FOUND)
 		return unresolved(r);
+
 	mtu = mtu_for(ctx, p, hop, 0);
 	if (mtu && !may_cut(ctx, p))
 		return answer(ctx, p, &c->vaddr, ANSWER_TOO_BIG, mtu);
 	if (!translate(ctx, p, true, &c->vaddr, c->vport))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	return send(ctx, p, hop, mtu, OUTCOME_FORWARD_MASQ_OUT);
 }

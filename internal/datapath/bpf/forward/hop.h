@@ -52,6 +52,7 @@ static __always_inline long route(struct context *ctx, const union addr *to, con
 	fib->l4_protocol = way->protocol;
 	fib->sport = way->sport;
 	fib->dport = way->dport;
+
 	if (way->family == FAMILY_V4) {
 		fib->family = AF_INET;
 		fib->ipv4_src = way->from.word[3];
@@ -62,6 +63,7 @@ static __always_inline long route(struct context *ctx, const union addr *to, con
 			__builtin_memcpy(fib->ipv6_src, &way->from, sizeof(way->from));
 		__builtin_memcpy(fib->ipv6_dst, to, sizeof(*to));
 	}
+
 	return bpf_fib_lookup(ctx, fib, sizeof(*fib), 0);
 }
 
@@ -94,6 +96,7 @@ static __always_inline enum resolved without_neighbour(struct lookup *l, const u
 		way->word = 0;
 	if (way->word && has_sent && is_on_link(&l->fib, to))
 		return HOP_FOUND;
+
 	way->resolving = true;
 	way->question = question_for(l, row, now, way->word);
 	return way->word || way->question ? HOP_FOUND : HOP_NO_NEIGHBOUR;
@@ -113,32 +116,41 @@ __noinline int look_up(struct context *ctx, const union addr *to, __u32 now, str
 
 	if (!to || !way || !s)
 		return HOP_NO_ROUTE; /* never true, but the verifier can't know */
+
 	l = (void *)s->lookup;
 	fib = __builtin_memset(&l->fib, 0, sizeof(l->fib));
 	code = route(ctx, to, way, fib);
+
 	/* Writing 0 to ip_forward switches forwarding off on lo too. Keep a hop that is already known. */
 	if (code == BPF_FIB_LKUP_RET_FWD_DISABLED)
 		return HOP_NO_NEIGHBOUR;
 	if (code != BPF_FIB_LKUP_RET_SUCCESS && code != BPF_FIB_LKUP_RET_NO_NEIGH &&
 	    code != BPF_FIB_LKUP_RET_FRAG_NEEDED)
 		return HOP_NO_ROUTE;
+
 	row = device_row(fib->ifindex);
 	d = device_at(row);
 	if (!row || !d)
 		return HOP_NO_ROUTE;
+
 	via = fold_next_hop(fib, way->family);
 	if (way->via && way->via != via)
 		way->word = 0; /* the MAC of another gateway */
+
 	way->via = via;
 	bpf_check_mtu(ctx, fib->ifindex, &mtu, 0, 0);
+
 	if (READ(d->mtu) != mtu)
 		WRITE(d->mtu, mtu);
 	if (code == BPF_FIB_LKUP_RET_NO_NEIGH)
 		return without_neighbour(l, to, row, now, way);
+
 	way->question = note_answer(l, mac_word(fib->dmac), row, now);
 	way->mtu = fib->mtu_result;
+
 	if (READ(d->mac) != mac_word(fib->smac))
 		WRITE(d->mac, mac_word(fib->smac));
+
 	way->word = mac_word(fib->dmac) | (__u64)row << 48;
 	return HOP_FOUND;
 }
@@ -154,13 +166,17 @@ static __noinline __s64 refresh(struct context *ctx, struct dest *d, __u32 now)
 	note_nat_server(d);
 	if (d->forwarding == FORWARD_TUNNEL)
 		way.from = d->source;
+
 	r = look_up(ctx, &d->addr, now, &way);
 	if (r == HOP_NO_ROUTE || is_gone(way.question, now))
 		way.word = 0;
+
 	WRITE_RELEASE(h->word, way.word); /* after the row of its device */
 	WRITE(h->via, way.via);
+
 	if (way.mtu)
 		WRITE(h->mtu, way.mtu > 0xffff ? 0xffff : way.mtu);
+
 	return way.question ?: way.word ?: -(__u64)r;
 }
 
@@ -214,6 +230,7 @@ static __noinline __s64 refresh_client(struct context *ctx, struct conn *c, __u3
 		return -HOP_NO_ROUTE;
 	if (r != HOP_FOUND)
 		return kept & ~HOP_GUESS ?: -(__u64)HOP_NO_NEIGHBOUR;
+
 	WRITE_RELEASE(c->hop, way.word); /* after the row of its device */
 	WRITE(c->hop_age, (__u16)((now >> 6) - (way.resolving ? HOP_REFRESH / 64 : 0)));
 	return way.question ?: way.word;

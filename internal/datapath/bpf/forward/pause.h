@@ -73,6 +73,7 @@ static __always_inline __u32 paused_flags(const struct card *card, const struct 
 	/* A bond turns XDP_TX into redirects between its ports. */
 	if (paused & DEVICE_TAKES_PAUSED && flags & DEVICE_HAS_PORTS)
 		paused |= DEVICE_TX_PAUSED;
+
 	return paused;
 }
 
@@ -87,6 +88,7 @@ __noinline int pause_device(__u32 row)
 
 	if (!d || !t || !READ(d->ifindex))
 		return 0;
+
 	card = find_card(READ(d->ifindex));
 	paused = paused_flags(card, t, READ(d->flags), now);
 	if ((READ(d->flags) & both) != paused) {
@@ -98,6 +100,7 @@ __noinline int pause_device(__u32 row)
 		WRITE(card->stalled, 0);
 	if (paused || (card && READ(card->stalled)))
 		WRITE_RELEASE(t->ongoing, 1); /* the timer that clears it must see the pause */
+
 	return 0;
 }
 
@@ -192,11 +195,13 @@ static __always_inline void judge_sending(const struct sending *s)
 
 	pause = pause_for(card, s, READ(k->now));
 	WRITE(t->ongoing, 1);
+
 	if (!pause || !begin_pause(pause, s->error, READ(k->now)))
 		return;
 
 	if (s->failure == FAILED_REDIRECT)
 		t->redirects = *pause;
+
 	bpf_loop(MAX_DEVICES, pause_next_device, NULL, 0);
 	__sync_fetch_and_add(&k->changes, 1); /* closes the lanes */
 }

@@ -101,10 +101,12 @@ static __always_inline __u64 question_for(struct lookup *l, __u32 row, __u32 now
 
 	if (!q || READ(q->answered) || !same_addr(&q->addr, &fresh->addr) || age >= ASK_FORGET || age <= -ASK_FORGET)
 		return bpf_map_update_elem(&questions, &ticket, fresh, BPF_ANY) ? 0 : hop;
+
 	if (age >= ASK_AGAIN) {
 		WRITE(q->last, now);
 		return hop | QUESTION_REPEATED;
 	}
+
 	return has_mac || READ(q->last) != READ(q->first) ? 0 : hop;
 }
 
@@ -132,15 +134,19 @@ static __always_inline __u64 note_answer(struct lookup *l, __u64 mac, __u32 row,
 		bpf_map_update_elem(&questions, &ticket, known, BPF_NOEXIST);
 		return 0;
 	}
+
 	if (!same_addr(&q->addr, &known->addr))
 		return 0; /* another neighbour has the same ticket */
+
 	if (!READ(q->answered) || READ(q->mac) != mac) {
 		WRITE(q->mac, mac);
 		WRITE(q->answered, true);
 	}
+
 	age = now - READ(q->last);
 	if (age < ASK_KNOWN && age > -ASK_KNOWN)
 		return 0;
+
 	WRITE(q->last, now);
 	return question_hop(ticket, row);
 }
@@ -168,6 +174,7 @@ __noinline int ask_kernel(__u32 ifindex, __u32 ticket)
 		finish(OUTCOME_DROP_NO_NEIGHBOUR, XDP_DROP); /* thousands of newer questions have pushed it out */
 		return XDP_DROP;
 	}
+
 	to.nh_family = q->family;
 	__builtin_memcpy(to.ipv6_nh, &q->addr, sizeof(to.ipv6_nh));
 	return bpf_redirect_neigh(ifindex, &to, sizeof(to), 0);

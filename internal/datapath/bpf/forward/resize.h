@@ -69,10 +69,13 @@ __noinline long sum_outer(struct context *ctx, __u64 size)
 
 	if (bpf_csum_update(ctx, 0) < 0)
 		return 0; /* there is none */
+
 	size--;
 	MERGE(size); /* so that the verifier of 6.1 sees both bounds */
+
 	if (size >= sizeof(outer) || read_frame(ctx, ETH_HLEN, outer, size + 1))
 		return -1;
+
 	update_skb_csum(ctx, bpf_csum_diff(NULL, 0, outer, sizeof(outer), 0));
 	return 0;
 }
@@ -167,9 +170,11 @@ static __always_inline bool prepare_answer(struct context *ctx, __u8 family, __u
 
 	if (read_frame(ctx, 0, &was, sizeof(was)) || !keep_only(ctx, family, from, keep, room))
 		return false;
+
 	eth = (void *)(long)ctx->data;
 	if ((void *)(eth + 1) > (void *)(long)ctx->data_end)
 		return false;
+
 	__builtin_memcpy(eth->h_dest, was.h_source, ETH_ALEN);
 	__builtin_memcpy(eth->h_source, was.h_dest, ETH_ALEN);
 	eth->h_proto = ether_type_of(family);

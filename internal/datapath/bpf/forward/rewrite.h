@@ -20,7 +20,9 @@ static __always_inline void lower_ttl(struct context *ctx, void *frame, __u8 fam
 		update_skb_csum(ctx, bpf_htons(0xffff - 1)); /* IPv6 has no header checksum to make up for it */
 		return;
 	}
+
 	v4->ttl--;
+
 	/* The TTL is the high byte of its 16-bit word, so the checksum grows by 0x100, with end-around carry (RFC 1141). */
 	check = v4->check + bpf_htons(0x100);
 	v4->check = check + (check >= 0xffff);
@@ -41,6 +43,7 @@ static __always_inline bool decrement_ttl(struct context *ctx, __u8 family)
 			return false;
 		lower_ttl(ctx, data, FAMILY_V6);
 	}
+
 	return true;
 }
 
@@ -64,8 +67,10 @@ static __always_inline bool fix_transport(struct context *ctx, void *transport, 
 
 	if ((void *)(udp + 1) > end)
 		return false;
+
 	gain += replaced16(*at, port);
 	*at = port;
+
 	if (p->protocol == IPPROTO_TCP) {
 		if ((void *)(tcp + 1) > end)
 			return false;
@@ -73,6 +78,7 @@ static __always_inline bool fix_transport(struct context *ctx, void *transport, 
 	} else if (udp->check) { /* a checksum of 0 means none, and stays 0 (RFC 768) */
 		udp->check = adjusted(udp->check, gain) ?: 0xffff;
 	}
+
 	return true;
 }
 
@@ -90,14 +96,18 @@ static __always_inline bool fix_transport(struct context *ctx, void *transport, 
 
 	if ((void *)(udp + 1) > (void *)(long)ctx->data_end)
 		return false;
+
 	was = *at;
 	*at = port;
+
 	if (p->protocol == IPPROTO_UDP && !udp->check) {
 		update_skb_csum(ctx, replaced16(was, port));
 		return true;
 	}
+
 	if (bpf_l4_csum_replace(ctx, check_at(p), 0, fold32(gain), flags | BPF_F_PSEUDO_HDR))
 		return false;
+
 	return was == port || !bpf_l4_csum_replace(ctx, check_at(p), was, port, flags | sizeof(port));
 }
 
@@ -129,6 +139,7 @@ static __always_inline bool replace_addr(struct context *ctx, const struct packe
 		__builtin_memcpy(source ? &ip->saddr : &ip->daddr, to, sizeof(*to));
 		update_skb_csum(ctx, fold32(*gain));
 	}
+
 	return true;
 }
 

@@ -68,18 +68,23 @@ __noinline int set_sctp_port(struct context *ctx, const struct packet *p, __u32 
 
 	if (!p || read_frame(ctx, p->transport, &h, sizeof(h)))
 		return 0;
+
 	was = PORTS(&h, source);
 	crc = h.crc;
 	h.source = source ? port : h.source;
 	h.dest = source ? h.dest : port;
+
 	if (PORTS(&h, source) == was)
 		return 1;
+
 	length = transport_length(p);
 	if (p->flags & PACKET_FIRST_FRAGMENT)
 		length = unfragmented_length(ctx, p->transport, length);
+
 	MERGE(length);
 	if (crc)
 		h.crc ^= crc_change(was ^ PORTS(&h, source), length);
+
 	update_skb_csum(ctx, fold32(replaced32(was, PORTS(&h, source)) + replaced32(crc, h.crc)));
 	return !write_frame(ctx, p->transport, &h, sizeof(h));
 }

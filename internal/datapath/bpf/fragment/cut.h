@@ -53,6 +53,7 @@ __noinline int cut(struct context *ctx, __u32 mtu, __u32 outcome, __u32 after, _
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 	if (write_frame(ctx, 0, &h.eth, sizeof(h.eth)) || !store(ctx, ETH_HLEN, &c, sizeof(c)))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	return finish(OUTCOME_HOLD_CUT, AT_TC ? bpf_redirect(LOOPBACK_IFINDEX, 0) : XDP_PASS);
 }
 

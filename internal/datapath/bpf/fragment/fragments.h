@@ -128,22 +128,27 @@ static __always_inline int later_to_server(struct context *ctx, struct packet *p
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (!(d->flags & DEST_AVAILABLE))
 		return finish(OUTCOME_DROP_SERVER_GONE, XDP_DROP);
+
 	count_in(c->dest, p->length);
 	if (d->flags & DEST_LOCAL)
 		return later_to_host(ctx, p, c, d);
+
 	if (STATE_FORWARD(READ(c->state)) == FORWARD_TUNNEL) {
 		p->hash = hash_forward(c); /* take the same path as the first fragment */
 		return into_tunnel(ctx, p, c->dest, OUTCOME_FORWARD_FRAGMENT);
 	}
+
 	r = resolve_dest(ctx, d, now, &hop, &mtu);
 	if (r != HOP_FOUND)
 		return unresolved(r);
+
 	mtu = mtu_for(ctx, p, hop, mtu);
 	if (mtu && !may_cut(ctx, p))
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP); /* only the first fragment gets an ICMP error */
 	if (STATE_FORWARD(READ(c->state)) == FORWARD_MASQ &&
 	    !replace_addr(ctx, p, false, &d->addr, &gain))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	return send(ctx, p, hop, mtu, OUTCOME_FORWARD_FRAGMENT);
 }
 
@@ -158,17 +163,21 @@ static __always_inline int later_to_client(struct context *ctx, const struct pac
 
 	if (!d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	count_out(d, c->dest, p->length);
 	if (!replace_addr(ctx, p, true, &c->vaddr, &gain))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (READ(c->state) & STATE_FLAG_LOCAL)
 		return into_lo(ctx, OUTCOME_FORWARD_FRAGMENT);
+
 	r = resolve_client(ctx, c, now, &hop);
 	if (r != HOP_FOUND)
 		return unresolved(r);
+
 	mtu = mtu_for(ctx, p, hop, 0);
 	if (mtu && !may_cut(ctx, p))
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
+
 	return send(ctx, p, hop, mtu, OUTCOME_FORWARD_FRAGMENT);
 }
 
@@ -191,6 +200,7 @@ static __always_inline int forward_later_fragment(struct context *ctx, struct pa
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
 	if (!(f->slot_word & SLOT_REVERSE) && access_denies_fragment(p))
 		return finish(OUTCOME_DROP_ACCESS, XDP_DROP);
+
 	/* IPv4 answers no fragment but the first (RFC 1122, Section 3.2.2). */
 	if (p->hops <= 1 && p->family == FAMILY_V4)
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
@@ -201,5 +211,6 @@ static __always_inline int forward_later_fragment(struct context *ctx, struct pa
 			      ANSWER_TIME_EXCEEDED, 0);
 	if (f->slot_word & SLOT_REVERSE)
 		return later_to_client(ctx, p, c, now_ms());
+
 	return later_to_server(ctx, p, c, now_ms());
 }

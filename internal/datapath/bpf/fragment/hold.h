@@ -79,13 +79,16 @@ static __always_inline bool keep_frame(struct context *ctx, const struct fragmen
 	r = bpf_map_lookup_elem(&recorders, &zero);
 	if (!r || !length || length > HELD_FRAME)
 		return false;
+
 	at = __sync_fetch_and_add(&r->held, 1) % HELD_SLOTS;
 	h = bpf_map_lookup_elem(&held_fragments, &at);
 	if (!h)
 		return false;
+
 	state = READ(h->state);
 	if (state == HELD_BUSY || __sync_val_compare_and_swap(&h->state, state, HELD_BUSY) != state)
 		return false; /* another CPU has wrapped around the ring, or is sending this frame */
+
 	copy_key(&h->key, key);
 	h->at = now;
 	h->length = length;

@@ -64,9 +64,11 @@ __noinline int clone_pieces(struct __sk_buff *skb)
 
 	if (!read_carried(skb, &h) || (skb->vlan_present && bpf_skb_vlan_pop(skb)))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	length = bpf_ntohs(h.ip.tot_len);
 	if (h.carrier.mtu < SMALLEST_MTU || (bpf_ntohs(h.ip.frag_off) & IP_OFFSET) * 8 + length > 0xffff)
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP);
+
 	excess = length > h.carrier.mtu ? length - h.carrier.mtu : 0;
 	if (excess && h.ip.frag_off == bpf_htons(IP_DONT_FRAGMENT)) {
 		/* Only without pmtu_disc. Such a packet's identification need not be unique (RFC 6864, Section 4.1). */
@@ -74,6 +76,7 @@ __noinline int clone_pieces(struct __sk_buff *skb)
 		if (!store(skb, ETH_HLEN + sizeof(h.carrier), &h.ip, sizeof(h.ip)))
 			return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 	}
+
 	bpf_loop(1 + (excess + piece_step(&h) - 1) / piece_step(&h), clone_piece, &l, 0);
 	return 0;
 }
@@ -100,14 +103,17 @@ static __always_inline bool keep_data(struct __sk_buff *skb, __u32 at, __u32 len
 
 	if (l.by && (bpf_loop((length + MOVED - 1) / MOVED, move_chunk, &l, 0) < 0 || !l.by))
 		return false;
+
 	for (int i = 0; i < REMOVALS && ahead; i++, ahead -= part) {
 		part = ahead < MOST_REMOVED ? ahead : MOST_REMOVED;
 		if (bpf_skb_adjust_room(skb, -part, BPF_ADJ_ROOM_MAC, 0))
 			return false;
 	}
+
 	sum = bpf_csum_update(skb, 0);
 	if (part & 1 && sum >= 0) /* high and low bytes have changed places in a network card's sum */
 		update_skb_csum(skb, fold32(replaced32(sum, (__u32)sum << 8 | (__u32)sum >> 24)));
+
 	return !ahead;
 }
 
@@ -126,6 +132,7 @@ __noinline int keep_piece(struct __sk_buff *skb, const struct carried *h)
 
 	if (!h)
 		return false;
+
 	size = header_size(h);
 	MERGE(size);
 	size = ((size - 1) & (sizeof(header) - 1)) + 1;
@@ -135,10 +142,12 @@ __noinline int keep_piece(struct __sk_buff *skb, const struct carried *h)
 	offset = (h->carrier.piece - 1) * piece_step(h);
 	length = bpf_ntohs(h->ip.tot_len) - offset;
 	fragment = bpf_ntohs(h->ip.frag_off) + offset / 8;
+
 	if (length > h->carrier.mtu) {
 		length = size + piece_step(h);
 		fragment |= IP_MORE_FRAGMENTS;
 	}
+
 	if (fragment != IP_DONT_FRAGMENT)
 		fragment &= ~IP_DONT_FRAGMENT;
 
@@ -159,9 +168,11 @@ static __always_inline int piece_leaves(struct __sk_buff *skb, __u64 hop, enum o
 
 	if (!d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	verdict = transmit(skb, macs, d, hop, 0);
 	if (write_frame(skb, 0, macs, sizeof(macs)))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	return finish(is_repeated_question(hop) ? OUTCOME_ANSWER_ASK_NEIGHBOUR : outcome, verdict);
 }
 
@@ -186,15 +197,19 @@ static __always_inline int forward_piece(struct __sk_buff *skb, struct scratch *
 	parse_piece(skb);
 	if (!kept)
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+
 	s->outcome = c->piece > 1 ? OUTCOME_FORWARD_FRAGMENT : c->outcome;
 	if (c->after == CUT_LEAVES)
 		return piece_leaves(skb, c->way, s->outcome);
+
 	s->slot = c->way;
 	s->packet.hash = c->way;
+
 	if (c->after == CUT_TUNNELED)
 		return tail_call(skb, STAGE_TUNNEL);
 	if (!conn_of_fragment(&(struct fragment){ .slot_word = s->slot, .generation = c->way >> 32 }))
 		return finish(OUTCOME_DROP_FRAGMENT, XDP_DROP); /* the entry was reused while the piece was queued */
+
 	return tail_call(skb, STAGE_NAT64);
 }
 

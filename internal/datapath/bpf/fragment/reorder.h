@@ -39,6 +39,7 @@ static __always_inline int first_fragment(struct context *ctx, struct scratch *s
 		remember_no_reply(&key);
 		return tail_call(ctx, STAGE_NEW);
 	}
+
 	remember_fragment(p, s->fragment);
 	return forward_known(ctx, p, c, slot, k);
 }
@@ -83,9 +84,11 @@ static __always_inline int later_fragment(struct context *ctx, struct scratch *s
 
 		f = find_fragment(&key); /* on another CPU its first may have come meanwhile */
 	}
+
 	if (f)
 		return forward_later_fragment(ctx, p, f);
 	if (ours || may_be_reply(&key))
 		return finish(OUTCOME_HOLD_FRAGMENT, XDP_DROP);
+
 	return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
 }

@@ -60,12 +60,14 @@ static long replay_one(__u32 i, struct replay *r)
 		return 0;
 	if (__sync_val_compare_and_swap(&h->state, HELD_FULL, HELD_BUSY) != HELD_FULL)
 		return 0;
+
 	length = h->length;
 	MERGE(length);
 	length = ((length - 1) & (HELD_FRAME - 1)) + 1;
 	if (!bpf_skb_change_tail(r->skb, length, 0) &&
 	    !bpf_skb_store_bytes(r->skb, 0, h->frame, length, BPF_F_RECOMPUTE_CSUM))
 		bpf_clone_redirect(r->skb, r->skb->ifindex, BPF_F_INGRESS);
+
 	__sync_lock_test_and_set(&h->state, HELD_FREE);
 	return 0;
 }
@@ -82,17 +84,21 @@ __noinline int replay(struct __sk_buff *skb)
 
 	if (!read_fragment(skb, &r.key, &first))
 		return false;
+
 	r.now = now_ms();
 	w = find_awaited(&r.key, r.now);
 	ring = bpf_map_lookup_elem(&recorders, &zero);
 	if (!w || !READ(w->in) || !ring)
 		return false;
+
 	skb->tc_index = REPLAYED;
 	bpf_skb_pull_data(skb, skb->len);
 	bpf_clone_redirect(skb, skb->ifindex, BPF_F_INGRESS);
 	r.oldest = READ(ring->held) % HELD_SLOTS;
+
 	if (first)
 		bpf_loop(HELD_SLOTS, replay_one, &r, 0);
+
 	return true;
 }
 

@@ -76,24 +76,31 @@ __noinline int follow_line(struct context *ctx, struct ftp_work *w)
 
 	if (!w || w->at >= w->end)
 		return 0;
+
 	l = &w->line;
 	at = w->at;
 	WRITE(l->size, w->end - at < FTP_LINE ? w->end - at : FTP_LINE);
+
 	if (read_frame(ctx, at, l->text, line_size(l)))
 		return 0;
+
 	scan_line(l);
 	w->at += l->cursor;
 	is_rest = w->mid_line;
 	w->mid_line = l->text[(l->cursor - 1) & IN_LINE] != '\n';
+
 	if (is_rest)
 		return 1;
+
 	reply = w->reply ? follow_reply(w) : REPLY_OTHER;
 	port = w->reply ? replied_port(l, reply) : commanded_port(l);
 	if (port < FIRST_FREE_PORT)
 		return 1;
+
 	w->port = port;
 	if (w->server && reply == REPLY_PASV && listed_address(l) == w->server)
 		show_vip(ctx, w, at);
+
 	return 1;
 }
 
@@ -135,6 +142,7 @@ static __always_inline int help_ftp(struct context *ctx, struct scratch *s)
 
 	if (!w || !c || !control)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	if (p->flags & PACKET_OPENS) {
 		relate(&w->related, c, c->cport ?: p->sport, c->vport ?: p->sport);
 		w->related.control = *control;
@@ -149,10 +157,12 @@ static __always_inline int help_ftp(struct context *ctx, struct scratch *s)
 		relate(&w->related, c, reply ? 0 : port, reply ? port : 0);
 		w->related.control = (struct controller){ index, STATE_GENERATION(READ(c->state)) };
 	}
+
 	/* The sender of an announcement repeats it, so these drops only delay the transfer. */
 	if (!free_tuple(&w->related, now_ms()))
 		return finish(OUTCOME_DROP_CONTENDED, XDP_DROP);
 	if (!begin_related(&w->related, now_ms()))
 		return finish(OUTCOME_DROP_TABLE_FULL, XDP_DROP);
+
 	return tail_call(ctx, STAGE_KNOWN);
 }

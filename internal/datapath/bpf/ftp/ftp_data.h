@@ -81,6 +81,7 @@ static __always_inline bool free_tuple(const struct related *r, __u32 now)
 		return true;
 	if (is_expectation(c, state, now) && READ(c->dest) != r->dest && (__s32)(now - READ(c->seen)) < RESERVATION)
 		return false;
+
 	expire_if(slot, state);
 	return true;
 }
@@ -99,6 +100,7 @@ static __always_inline bool begin_related(const struct related *r, __u32 now)
 	control = bpf_map_lookup_elem(&controllers, &index);
 	if (!index || !c || !control)
 		return false;
+
 	state = (READ(c->state) & STATE_GENERATION_BITS) | STATE_FLAG_OWN_PORT | STATE_FLAG_INACTIVE | r->flags |
 		(__u64)EXPECTATION_TIMEOUT << STATE_TIMEOUT_SHIFT;
 	*control = r->control;

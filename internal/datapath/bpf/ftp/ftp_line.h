@@ -51,6 +51,7 @@ static __always_inline void end_number(struct ftp_line *l, __u32 at, __u8 next)
 
 	if (next > ' ' && at > n->digits && l->text[(at - n->digits - 1) & IN_LINE] == next && !(n->last & EPSV_PORT))
 		n->last = n->value | (l->text[(at - n->digits - 2) & IN_LINE] == next ? EPSV_PORT : 0);
+
 	if (n->count < LIST_BYTES) {
 		if (!n->count)
 			n->address = at - n->digits;
@@ -61,6 +62,7 @@ static __always_inline void end_number(struct ftp_line *l, __u32 at, __u8 next)
 		if (n->value > 0xff || (n->count < LIST_BYTES && next != ','))
 			n->count = 0;
 	}
+
 	n->value = n->digits = 0;
 }
 
@@ -73,6 +75,7 @@ __noinline int scan_byte(struct ftp_line *l)
 
 	if (!l || l->cursor >= l->size)
 		return 0;
+
 	n = &l->numbers;
 	at = l->cursor++;
 	byte = l->text[at & IN_LINE];
@@ -84,6 +87,7 @@ __noinline int scan_byte(struct ftp_line *l)
 	} else if (n->digits) {
 		end_number(l, at, byte);
 	}
+
 	return byte != '\n';
 }
 

@@ -25,6 +25,7 @@ static __always_inline int find_crossing(struct context *ctx, const struct scrat
 
 	if (!b || !d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	if (s->slot & SLOT_REVERSE) {
 		x->to = tuple_to_client(c);
 		if (!(READ(c->state) & STATE_FLAG_LOCAL))
@@ -33,6 +34,7 @@ static __always_inline int find_crossing(struct context *ctx, const struct scrat
 		x->to = tuple_to_server(b, &d->addr, server_port(c, d, READ(c->state)));
 		r = resolve_dest(ctx, d, now_ms(), &x->hop, &x->mtu);
 	}
+
 	return r == HOP_FOUND ? 0 : unresolved(r);
 }
 
@@ -84,13 +86,16 @@ static __always_inline int forward_fullnat(struct context *ctx, struct scratch *
 		exceeded = crossing_mtu(&x);
 	if (exceeded && !may_cut(ctx, p))
 		return too_big(ctx, s, exceeded);
+
 	if (s->outcome == OUTCOME_FORWARD_ICMP)
 		done = retuple_error(ctx, x.to);
 	else if (s->outcome == OUTCOME_FORWARD_FRAGMENT)
 		done = replace_addrs(ctx, p, x.to, &unused);
 	else
 		done = retuple(ctx, p, x.to);
+
 	if (!done || !decrement_ttl(ctx, p->family))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	return exceeded ? cut(ctx, exceeded, s->outcome, CUT_LEAVES, x.hop) : cross(ctx, s, &x);
 }

@@ -66,6 +66,7 @@ static __always_inline bool swap_header(struct context *ctx, __u8 family, const 
 		return false;
 	if (family == FAMILY_V6 && extension && bpf_skb_adjust_room(ctx, extension, BPF_ADJ_ROOM_NET, BPF_F_ADJ_ROOM_FIXED_GSO))
 		return false;
+
 	return !bpf_skb_store_bytes(ctx, 2 * ETH_ALEN, &type, sizeof(type), 0) &&
 	       !bpf_skb_store_bytes(ctx, ETH_HLEN, header, size, BPF_F_RECOMPUTE_CSUM);
 }
@@ -104,6 +105,7 @@ static __always_inline int six_to_four(struct context *ctx, struct scratch *s, c
 
 	if (read_frame(ctx, ETH_HLEN, &was, sizeof(was)) || p->length < sizeof(was.ip) + extension)
 		return finish(OUTCOME_DROP_NAT64, XDP_DROP);
+
 	ip.tos = bpf_ntohl(*(pair32 *)&was.ip) >> 20;
 	if (p->flags & PACKET_FRAGMENT_HEADER) {
 		__u16 offset = bpf_ntohs(was.extension.offset);
@@ -116,11 +118,14 @@ static __always_inline int six_to_four(struct context *ctx, struct scratch *s, c
 		ip.id = bpf_get_prandom_u32();
 		ip.frag_off = wire > IPV6_SMALLEST_MTU - HEADER_GROWTH ? bpf_htons(IP_DONT_FRAGMENT) : 0;
 	}
+
 	if (wire > crossing_mtu(x) && ip.frag_off & bpf_htons(IP_DONT_FRAGMENT))
 		return too_big(ctx, s, mtu_for_client(crossing_mtu(x)));
+
 	fill_header4(&ip, x->to.source, x->to.destination, p->protocol, p->length - sizeof(was.ip) - extension, p->hops - 1);
 	if (!fix_checksum64(ctx, s, x->to) || !swap_header(ctx, FAMILY_V4, &ip, sizeof(ip), extension))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+
 	return wire > crossing_mtu(x) ? cut(ctx, crossing_mtu(x), s->outcome, CUT_LEAVES, x->hop) : cross(ctx, s, x);
 }
 
@@ -139,12 +144,15 @@ __noinline int require_checksum(struct context *ctx)
 		return 0;
 	if (h.udp.check)
 		return 1;
+
 	length = sizeof(h.ip) + bpf_ntohs(h.udp.len);
 	if (h.ip.frag_off & bpf_htons(IP_MORE_FRAGMENTS) || length < sizeof(h) || length > bpf_ntohs(h.ip.tot_len))
 		return 0;
+
 	sum = sum_bytes(ctx, length);
 	if (sum < 0)
 		return 0;
+
 	sum = (__u32)bpf_csum_diff((void *)&h.ip, sizeof(h.ip), &h.ip.saddr, 2 * sizeof(h.ip.saddr), sum);
 	h.udp.check = fold(sum + bpf_htons(IPPROTO_UDP) + h.udp.len) ?: 0xffff;
 	return store(ctx, ETH_HLEN + sizeof(h.ip) + offsetof(struct udphdr, check), &h.udp.check, sizeof(h.udp.check));
@@ -188,6 +196,7 @@ static __always_inline int four_to_six(struct context *ctx, struct scratch *s, c
 
 	if (read_frame(ctx, ETH_HLEN, &was, sizeof(was)))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	extension = fill_fragment6(&h.extension, &was) ? FRAGMENT_HEADER : 0;
 	fits = wire + HEADER_GROWTH + extension <= crossing_mtu(x);
 	cuts = may_cut(ctx, p) && wire > LARGEST_PIECE && (!fits || extension || !stays_whole(x->to.destination, wire));
@@ -197,15 +206,19 @@ static __always_inline int four_to_six(struct context *ctx, struct scratch *s, c
 		return finish(OUTCOME_DROP_NAT64, XDP_DROP);
 	if (cuts)
 		return cut_for_ipv6(ctx, s);
+
 	*(pair32 *)&h.ip = bpf_htonl((__u32)was.tos << 20);
 	fill_header6(&h.ip, x->to.source, x->to.destination, extension ? IPPROTO_FRAGMENT : p->protocol, payload + extension,
 		     p->hops - 1);
+
 	if (!fix_checksum64(ctx, s, x->to))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	if (extension)
 		done = swap_header(ctx, FAMILY_V6, &h, sizeof(h), sizeof(h.extension));
 	else
 		done = swap_header(ctx, FAMILY_V6, &h, sizeof(h.ip), 0);
+
 	return done ? cross(ctx, s, x) : finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 }
 
@@ -216,6 +229,7 @@ static __always_inline int forward_nat64(struct context *ctx, struct scratch *s)
 
 	if (stopped)
 		return stopped;
+
 	/* Options behind a fragment header count in the offsets of all fragments (RFC 7915, Section 5.1.1). */
 	if (!is_transport(s->packet.protocol))
 		return finish(OUTCOME_DROP_NAT64, XDP_DROP);

@@ -50,6 +50,7 @@ static __always_inline struct icmp_error icmp_to_six(struct icmp_error e)
 		return (struct icmp_error){ .type = ICMPV6_DEST_UNREACH, .code = ICMPV6_PORT_UNREACH };
 	if (code & ICMP_PROHIBITED_CODES)
 		return (struct icmp_error){ .type = ICMPV6_DEST_UNREACH, .code = ICMPV6_PROHIBITED };
+
 	return (struct icmp_error){ .type = code & ICMP_NO_ROUTE_CODES ? ICMPV6_DEST_UNREACH : 0 };
 }
 
@@ -60,6 +61,7 @@ static __always_inline struct icmp_error icmp_to_four(struct icmp_error e, __u8 
 
 	if (e.type == ICMPV6_TIME_EXCEED)
 		return (struct icmp_error){ .type = ICMP_TIME_EXCEEDED, .code = e.code };
+
 	if (e.type == ICMPV6_PKT_TOOBIG) {
 		to.code = ICMP_FRAG_NEEDED;
 		to.mtu4 = bpf_htons(mtu_for_server(bpf_ntohl(e.mtu6), protocol));
@@ -72,6 +74,7 @@ static __always_inline struct icmp_error icmp_to_four(struct icmp_error e, __u8 
 	} else {
 		to.code = e.code == ICMPV6_PROHIBITED ? ICMP_HOST_PROHIBITED : ICMP_HOST_UNREACH;
 	}
+
 	return to;
 }
 
@@ -107,15 +110,19 @@ static __always_inline int error_to_six(struct context *ctx, const struct scratc
 
 	if (read_frame(ctx, p->transport, &was, sizeof(was)))
 		return OUTCOME_DROP_NAT64;
+
 	icmp = icmp_to_six(was.icmp);
 	if (!icmp.type)
 		return OUTCOME_DROP_NAT64;
+
 	failure = keep_quoted_transport(ctx, s, FAMILY_V6, offsetof(struct error6, ports));
 	if (failure)
 		return failure;
+
 	e = (void *)(long)ctx->data + ETH_HLEN;
 	if ((void *)(e + 1) > (void *)(long)ctx->data_end)
 		return OUTCOME_DROP_RESIZE;
+
 	*(pair32 *)&e->ip = 0;
 	*(pair32 *)&e->quoted = bpf_htonl((__u32)was.quoted.tos << 20);
 	fill_header6(&e->ip, to.source, to.destination, IPPROTO_ICMPV6, length, p->hops - 1);
@@ -123,6 +130,7 @@ static __always_inline int error_to_six(struct context *ctx, const struct scratc
 		     bpf_ntohs(was.quoted.tot_len) - was.quoted.ihl * 4, was.quoted.ttl);
 	e->icmp = icmp;
 	e->ports = reversed(to.ports);
+
 	/* The pseudo-header's addresses lie just before the message. */
 	sum = (__u32)bpf_csum_diff(NULL, 0, (void *)&e->ip.saddr, 2 * sizeof(e->ip.saddr) + length, 0);
 	e->icmp.check = fold(sum + bpf_htons(length) + bpf_htons(IPPROTO_ICMPV6));
@@ -153,12 +161,15 @@ static __always_inline int error_to_four(struct context *ctx, const struct scrat
 	icmp = icmp_to_four(was.icmp, p->protocol);
 	if (!icmp.type)
 		return OUTCOME_DROP_NAT64;
+
 	failure = keep_quoted_transport(ctx, s, FAMILY_V4, offsetof(struct error4, ports));
 	if (failure)
 		return failure;
+
 	e = (void *)(long)ctx->data + ETH_HLEN;
 	if ((void *)(e + 1) > (void *)(long)ctx->data_end)
 		return OUTCOME_DROP_RESIZE;
+
 	__builtin_memset(e, 0, offsetof(struct error4, ports));
 	e->quoted.tos = bpf_ntohl(was.first) >> 20;
 	e->quoted.frag_off = bpf_htons(s->quote.is_fragment ? IP_MORE_FRAGMENTS : IP_DONT_FRAGMENT);

@@ -60,6 +60,7 @@ static __always_inline __u32 other_holder(__u64 hash, __u32 index)
 				return SLOT_INDEX(word);
 		}
 	}
+
 	return 0;
 }
 
@@ -75,9 +76,11 @@ static __always_inline __u32 claim_slot(__u64 hash, __u32 index)
 
 	if (!publish_first(hash, word) && publish(hash, word) < 0)
 		return 0;
+
 	holder = other_holder(hash, index);
 	if (!holder)
 		return index;
+
 	retract(hash, word);
 	return holder;
 }
@@ -91,6 +94,7 @@ __noinline __u32 claim_binding(__u32 index, __u64 state)
 
 	if (!d)
 		return 0;
+
 	hash = hash_binding(c, index, d, state);
 	prefetch_bucket(hash, 1); /* so that both cache misses overlap */
 	spill_replies(c, d, state);
@@ -138,6 +142,7 @@ static __always_inline bool choose_pair(struct binding *b, const struct dest *d,
 
 	if (!set || !ports || !ports->count)
 		return false;
+
 	addresses = d->rip_family == FAMILY_V4 ? set->ipv4 : set->ipv6;
 	if (addresses) {
 		__u64 at = (d->rip_family == FAMILY_V4 ? 0 : set->ipv4) + number % addresses;
@@ -147,6 +152,7 @@ static __always_inline bool choose_pair(struct binding *b, const struct dest *d,
 	} else {
 		b->addr = d->source;
 	}
+
 	port = number % ports->count;
 	b->port = bpf_htons(port < ports->low ? FIRST_LOCAL_PORT + port : ports->high + (port - ports->low) * ports->step);
 	return b->addr.half[0] | b->addr.half[1];
@@ -164,15 +170,18 @@ __noinline int try_port(struct port_search *s, __u32 try)
 
 	if (!b)
 		return 1;
+
 	if (!choose_pair(b, d, s->locals, s->turn + (patient ? try : try - PATIENT_TRIES) * 2654435761ull)) {
 		s->failure = OUTCOME_DROP_NO_SOURCE;
 		return 1;
 	}
+
 	holder = claim_binding(s->index, s->state);
 	if (holder != s->index && end_closed(holder, s->now, patient ? SERVER_TIME_WAIT : 0))
 		holder = claim_binding(s->index, s->state);
 	if (holder != s->index)
 		return 0;
+
 	s->failure = 0;
 	return 1;
 }
@@ -194,11 +203,13 @@ static __always_inline struct port_batch *port_batch(struct dest *d, __u32 slot)
 
 	if (!own)
 		return NULL;
+
 	batch = &own->ports[slot % BATCH_ROWS];
 	if (unlikely(!batch->left))
 		*batch = (struct port_batch){ slot, __sync_fetch_and_add(&d->port_turn, PORT_BATCH), PORT_BATCH };
 	if (likely(batch->slot == slot))
 		return batch;
+
 	batch->left--;
 	return NULL;
 }
@@ -241,13 +252,16 @@ __noinline int bind_next_port(__u32 index, __u64 state, __u32 locals)
 
 	if (!c || !d || !b || !own)
 		return 0;
+
 	batch = port_batch(d, slot);
 	turn = (batch ? batch->next : READ(d->port_turn)) + first_turn(slot);
 	hash = reply_hash(b, d, server_port(c, d, state), locals, turn);
 	own->reply_hash = reply_hash(&next, d, server_port(c, d, state), locals, turn + 1);
 	spill_replies(c, d, state);
+
 	if (!hash || claim_slot(hash, index) != index)
 		return 0;
+
 	pass_turn(d, batch);
 	return 1;
 }

@@ -48,6 +48,7 @@ static __always_inline bool put_addrs(struct context *ctx, const struct packet *
 		at[0] = *to.source;
 		at[1] = *to.destination;
 	}
+
 	return true;
 }
 

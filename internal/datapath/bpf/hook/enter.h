@@ -51,11 +51,14 @@ __noinline int prepare(struct context *ctx)
 
 	if (ended)
 		return ended;
+
 	linear = (void *)(long)ctx->data_end - (void *)(long)ctx->data;
 	MERGE(linear);
+
 	/* SCTP's GSO packets show their headers, and a pull would cut their first segment in two. */
 	if (linear < LINEAR_HEADERS && linear < ctx->len && !shows_tcp(ctx) && segment_size(ctx) != SEGMENTS_VARY)
 		pull(ctx, LINEAR_HEADERS);
+
 	return 0;
 }
 
@@ -88,10 +91,12 @@ __noinline __u32 interface_of(__u32 device)
 
 	if (!interface)
 		return device;
+
 	bond_mac = bpf_map_lookup_elem(&ingress_macs, &interface);
 	port_mac = bpf_map_lookup_elem(&ingress_macs, &device);
 	if (bond_mac && port_mac && READ(*port_mac) != READ(*bond_mac))
 		WRITE(*port_mac, READ(*bond_mac));
+
 	return interface;
 }
 

@@ -29,6 +29,7 @@ static __always_inline bool is_lapsed_arp(struct context *ctx)
 	if (!k || !(READ(k->uses) & USES_LEASES) || (void *)(a + 1) > (void *)(long)ctx->data_end ||
 	    a->protocol_type != bpf_htons(ETH_P_IP) || a->operation != bpf_htons(ARPOP_REQUEST))
 		return false;
+
 	vip.word[2] = bpf_htonl(0xffff);
 	__builtin_memcpy(&vip.word[3], a->target, 4);
 	return has_lapsed(&vip);

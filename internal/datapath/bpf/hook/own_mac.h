@@ -70,11 +70,13 @@ __noinline int is_new_mac(struct context *ctx, __u32 ifindex, __u64 mac)
 
 	if (!own || ctx->pkt_type != PACKET_HOST)
 		return false;
+
 	WRITE(*own, mac | (READ(*own) & INGRESS_VIRTUAL));
 	row = device_row(ifindex);
 	d = device_at(row);
 	if (row && d)
 		WRITE(d->mac, mac);
+
 	return true;
 }
 

@@ -98,6 +98,7 @@ static __always_inline __u64 flow_of(struct context *ctx, __u64 mac)
 		return 0;
 	if (is_extension(f.v6.ip.nexthdr) && f.v6.ip.nexthdr != IPPROTO_FRAGMENT)
 		return NEEDS_PATH;
+
 	return hash_flow6(&f.v6, mac);
 }
 
@@ -120,6 +121,7 @@ __noinline int lacks_receipt(struct context *ctx, __u64 mac)
 	card = card_of(ingress_ifindex_of(ctx));
 	if (card && READ(card->missed) != now)
 		WRITE(card->missed, now);
+
 	return true;
 }
 
@@ -141,9 +143,11 @@ static __always_inline __u64 flow_of(struct context *ctx)
 
 	if ((void *)(v4 + 1) > end)
 		return 0;
+
 	type = *(pair16 *)(data + 2 * ETH_ALEN);
 	if (has_flow4(type))
 		return hash_flow4(v4, mac_word(data));
+
 	return type == bpf_htons(ETH_P_IPV6) && (void *)(v6 + 1) <= end ? hash_flow6(v6, mac_word(data)) : 0;
 }
 
@@ -157,10 +161,12 @@ __noinline int issue_receipt(struct context *ctx, bool parsed)
 
 	if (!hash || !r)
 		return 0;
+
 	if (READ(r->flow) != flow || READ(r->issued) != now) { /* CPUs share the line for as long as nobody writes it */
 		WRITE(r->flow, flow);
 		WRITE(r->issued, now);
 	}
+
 	return 0;
 }
 

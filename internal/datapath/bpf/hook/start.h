@@ -22,10 +22,12 @@ static __always_inline struct conn *find_current(struct packet *p, __u32 *slot,
 	c = find_inline(p, slot, k);
 	if (!c || !is_stale(c, p, *slot, k))
 		return c;
+
 	if (expired(c, READ(c->state), READ(k->now)) || p->flags & PACKET_RST)
 		expire(SLOT_INDEX(*slot));
 	else
 		p->flags |= PACKET_REUSES;
+
 	return NULL;
 }
 
@@ -38,11 +40,13 @@ static __always_inline int transport(struct context *ctx, struct packet *p)
 
 	if (!k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	/* Mark rules count their hits, so they must not see a packet that has a connection. */
 	if (p->flags & PACKET_OPENS && !(READ(k->uses) & USES_MARKS)) {
 		p->flags |= PACKET_UNSEARCHED;
 		return tail_call_packet(ctx, p, STAGE_NEW);
 	}
+
 	c = find_current(p, &slot, k);
 	return c ? forward_known(ctx, p, c, slot, k) : tail_call_packet(ctx, p, STAGE_NEW);
 }
@@ -54,6 +58,7 @@ static __always_inline int direct(struct context *ctx, struct packet *p)
 
 	if (stopped)
 		return stopped;
+
 	parsed = parse(ctx, p);
 	stopped = check_buffers(ctx, parsed, p);
 	if (stopped)
@@ -62,6 +67,7 @@ static __always_inline int direct(struct context *ctx, struct packet *p)
 		return tail_call_packet(ctx, p, STAGE_CHAIN);
 	if (parsed == PARSED_TRANSPORT)
 		note_chunk(ctx, p);
+
 	begin(ctx, p);
 	switch (parsed) {
 	case PARSED_TRANSPORT:
@@ -101,13 +107,17 @@ static __always_inline int resume(struct context *ctx, struct scratch *s, int re
 	stopped = enter(ctx, p);
 	if (stopped)
 		return stopped;
+
 	parse(ctx, p);
 	hash_packet(p);
+
 	if (!may_be_admitted || result != ADMITTED)
 		return into_tunnel(ctx, p, -result, OUTCOME_FORWARD_TUNNEL);
+
 	s->controller.index = 0;
 	if (s->slot != NO_SERVER)
 		return tail_call(ctx, STAGE_CONNECT);
+
 	return s->service.flags & SERVICE_PERSISTENT ? tail_call(ctx, STAGE_PERSIST) : schedule(ctx, &s->service);
 }
 
@@ -119,10 +129,12 @@ static __always_inline int after_quick(struct context *ctx, int result, bool may
 	MERGE(result);
 	if (likely(result > FULL_PATH))
 		return verdict_of(result & 0xff);
+
 	if (result == FULL_PATH) {
 		jump(ctx, STAGE_FULL);
 		return verdict_of(finish(OUTCOME_PASS_OTHER, XDP_PASS) & 0xff); /* without stages, the host stays reachable */
 	}
+
 	s = scratch();
 	return s ? end(ctx, &s->packet, resume(ctx, s, result, may_be_admitted)) : verdict_of(XDP_DROP);
 }

@@ -32,10 +32,12 @@ static __always_inline bool within_rate(__u32 now)
 
 	if (!r)
 		return false;
+
 	if (r->second != now / 1000) {
 		r->second = now / 1000;
 		r->count = 0;
 	}
+
 	return r->count++ < ANSWERS_PER_SECOND;
 }
 
@@ -82,9 +84,11 @@ static __always_inline bool make_error4(struct context *ctx, const struct scratc
 
 	if (!prepare_answer(ctx, FAMILY_V4, from, QUOTE4, sizeof(*ip) + sizeof(*icmp)))
 		return false;
+
 	data = (void *)(long)ctx->data;
 	if (data + ETH_HLEN + sizeof(*ip) + sizeof(*icmp) + QUOTE4 > (void *)(long)ctx->data_end)
 		return false;
+
 	ip = data + ETH_HLEN;
 	icmp = (void *)(ip + 1);
 	quoted = (void *)(icmp + 1);
@@ -116,9 +120,11 @@ static __always_inline bool quote6(struct context *ctx, const struct scratch *s,
 
 	if (!prepare_answer(ctx, FAMILY_V6, from, keep, sizeof(*ip) + sizeof(*icmp)))
 		return false;
+
 	data = (void *)(long)ctx->data;
 	if (data + ETH_HLEN + sizeof(*ip) + length > (void *)(long)ctx->data_end)
 		return false;
+
 	ip = data + ETH_HLEN;
 	icmp = (void *)(ip + 1);
 	quoted = (void *)(icmp + 1);

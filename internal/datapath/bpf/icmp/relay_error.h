@@ -52,6 +52,7 @@ static __always_inline bool quoted(struct context *ctx, struct scratch *s)
 	ports = frame_at(ctx, s->quote.transport);
 	if ((void *)(ports + 2) > end || !is_transport(p->protocol))
 		return false;
+
 	p->dport = ports[0];
 	p->sport = ports[1];
 	return true;
@@ -77,10 +78,13 @@ static __always_inline bool rewrite4(struct context *ctx, const struct scratch *
 
 	if ((void *)(ip + 1) > end || (void *)(inner + 1) > end || (void *)(port + 2) > end)
 		return false;
+
 	outer_addr = r->from_server ? &ip->saddr : &ip->daddr;
 	inner_addr = r->from_server ? &inner->daddr : &inner->saddr;
+
 	if (r->from_server)
 		port++;
+
 	outer = replaced32(*outer_addr, r->to->word[3]);
 	*outer_addr = r->to->word[3];
 	ip->check = adjusted(ip->check, outer);
@@ -106,10 +110,13 @@ static __always_inline bool rewrite6(struct context *ctx, const struct scratch *
 
 	if ((void *)(ip + 1) > end || (void *)(inner + 1) > end || (void *)(port + 2) > end)
 		return false;
+
 	outer_addr = (void *)(r->from_server ? &ip->saddr : &ip->daddr);
 	inner_addr = (void *)(r->from_server ? &inner->daddr : &inner->saddr);
+
 	if (r->from_server)
 		port++;
+
 	/* The outer addresses are in ICMPv6's pseudo-header. */
 	gain = replaced_addr(outer_addr, r->to) + replaced_addr(inner_addr, r->to) +
 	       replaced16(*port, r->port);
@@ -163,11 +170,13 @@ static __always_inline int relay_to_server(struct context *ctx, const struct pac
 		return relay_to_host(ctx, p, c, d);
 	if (STATE_FORWARD(READ(c->state)) == FORWARD_TUNNEL)
 		return into_tunnel(ctx, p, c->dest, OUTCOME_FORWARD_ICMP);
+
 	found = resolve_dest(ctx, d, now, &hop, &mtu);
 	if (found != HOP_FOUND)
 		return unresolved(found);
 	if (STATE_FORWARD(READ(c->state)) != FORWARD_MASQ)
 		return relay(ctx, p, NULL, hop);
+
 	r = (struct relay){ .to = &d->addr, .port = server_port(c, d, READ(c->state)), .from_server = false };
 	return relay(ctx, p, &r, hop);
 }
@@ -182,10 +191,12 @@ static __always_inline int relay_to_client(struct context *ctx, const struct pac
 
 	if (!d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	count_out(d, c->dest, p->length);
 	found = resolve_client(ctx, c, now, &hop);
 	if (found != HOP_FOUND)
 		return unresolved(found);
+
 	return relay(ctx, p, &r, hop);
 }
 
@@ -198,12 +209,14 @@ static __always_inline bool may_begin(struct scratch *s)
 
 	if (!k || p->flags & PACKET_QUOTED || p->hops <= 1 || !is_virtual(&p->destination))
 		return false;
+
 	if (!tuned(k, TUNE_SCHEDULE_ICMP)) {
 		struct service *service = find_service(s, 0, READ(k->uses));
 
 		if (!service || !(service->flags & SERVICE_ECMP))
 			return false;
 	}
+
 	p->event = EVENT_NONE;
 	p->flags = PACKET_QUOTED;
 	return true;
@@ -244,6 +257,7 @@ static __always_inline int relay_error(struct context *ctx, struct scratch *s)
 		return tail_call(ctx, STAGE_TUNNEL_ERROR);
 	if (k && is_standby(&p->destination, k))
 		return finish(OUTCOME_PASS_STANDBY, XDP_PASS);
+
 	hash_packet(p);
 	c = find(p, &slot);
 	if (!c && has_askers(k) && (ended = relay_to_asker(ctx, p)))
@@ -262,5 +276,6 @@ static __always_inline int relay_error(struct context *ctx, struct scratch *s)
 		return follow_fullnat(ctx, p, c, slot, OUTCOME_FORWARD_ICMP);
 	if (slot & SLOT_REVERSE)
 		return relay_to_client(ctx, p, c, now);
+
 	return relay_to_server(ctx, p, c, now);
 }

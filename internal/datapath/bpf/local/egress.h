@@ -18,8 +18,10 @@ __noinline int skip_chain(struct __sk_buff *skb, struct packet *p)
 
 	p->protocol = c.protocol;
 	p->transport = c.transport;
+
 	if (c.is_fragment)
 		p->flags |= PACKET_FIRST_FRAGMENT;
+
 	return true;
 }
 
@@ -53,21 +55,25 @@ static __always_inline bool read_skb(struct __sk_buff *skb, struct packet *p)
 	} else {
 		return false;
 	}
+
 	if (has_chain && !skip_chain(skb, p))
 		return false;
 	if (!is_transport(p->protocol))
 		return false;
 	if (bpf_skb_load_bytes(skb, p->transport, ports, sizeof(ports)))
 		return false;
+
 	p->length = skb->len - ETH_HLEN; /* BIG TCP leaves the length field 0 */
 	p->sport = ports[0];
 	p->dport = ports[1];
 	p->event = EVENT_NONE;
+
 	if (p->protocol == IPPROTO_TCP) {
 		if (bpf_skb_load_bytes(skb, p->transport + TCP_FLAGS_OFFSET, &flags, sizeof(flags)))
 			return false;
 		note_tcp_flags(p, flags);
 	}
+
 	note_chunk(skb, p);
 	hash_packet(p);
 	return true;
@@ -94,6 +100,7 @@ static __always_inline bool rewrite_source(struct __sk_buff *skb, const struct p
 		return false;
 	if (p->protocol == IPPROTO_SCTP)
 		return set_sctp_port(skb, p, true, port);
+
 	return !bpf_l4_csum_replace(skb, check, 0, fold32(replaced_addr(&p->source, to)), flags | BPF_F_PSEUDO_HDR) &&
 	       !bpf_l4_csum_replace(skb, check, p->sport, port, flags | sizeof(port)) &&
 	       !bpf_skb_store_bytes(skb, p->transport, &port, sizeof(port), 0);
@@ -124,9 +131,11 @@ __noinline int follow_own_fragment(struct __sk_buff *skb)
 	c = f ? conn_of_fragment(f) : NULL;
 	if (!c || !(f->slot_word & SLOT_REVERSE))
 		return c != NULL;
+
 	d = dest_at(c->dest);
 	if (!d || !(d->flags & DEST_LOCAL))
 		return false;
+
 	count_out(d, c->dest, skb->len - ETH_HLEN);
 	p.family = c->family;
 	p.source = key.source;
@@ -148,17 +157,22 @@ static __always_inline bool translate_local_reply(struct __sk_buff *skb, const s
 	c = find(p, &slot);
 	if (!c || !k || !(slot & SLOT_REVERSE))
 		return false;
+
 	d = dest_at(c->dest);
 	if (!d || !(d->flags & DEST_LOCAL))
 		return false;
+
 	count_out(d, c->dest, p->length);
 	if (p->flags & PACKET_FIRST_FRAGMENT)
 		remember_own_fragment(skb, p);
+
 	vip = c->vaddr;
 	port = c->vport;
 	observe(c, SLOT_INDEX(slot), observation(p, true), d, k);
+
 	if (p->protocol == IPPROTO_UDP && READ(c->state) & STATE_FLAG_CONTROLLED)
 		mark_assured(SLOT_INDEX(slot));
+
 	return rewrite_source(skb, p, &vip, port);
 }
 
@@ -184,6 +198,7 @@ static __always_inline bool is_for_service(struct packet *p, __u32 mark, const s
 		return false;
 	if (find(p, &slot))
 		return !(slot & SLOT_REVERSE);
+
 	s->packet = *p;
 	return find_service(s, uses & USES_HOST_MARKS ? mark : 0, uses);
 }
@@ -196,12 +211,15 @@ static __always_inline int leave_host(struct __sk_buff *skb)
 
 	if (!k || !(READ(k->uses) & USES_LOCAL))
 		return TC_ACT_UNSPEC;
+
 	if (!read_skb(skb, &p)) {
 		follow_own_fragment(skb);
 		return TC_ACT_UNSPEC;
 	}
+
 	if (holds_local_refusal(&p))
 		return TC_ACT_SHOT;
+
 	translate_local_reply(skb, &p);
 	return TC_ACT_UNSPEC;
 }
@@ -221,5 +239,6 @@ static __always_inline int stay_on_host(struct __sk_buff *skb)
 		return TC_ACT_SHOT;
 	if (READ(k->uses) & USES_LOCAL && translate_local_reply(skb, &p))
 		return TC_ACT_UNSPEC;
+
 	return is_for_service(&p, skb->mark, k) ? to_entry(skb) : TC_ACT_UNSPEC;
 }

@@ -74,9 +74,11 @@ __noinline int ask_for_client(struct context *ctx, const struct packet *p, __u32
 
 	if (!p || !d || !k)
 		return 0;
+
 	aliased = needs_alias(p, d, nat_port);
 	if (nat_port && !aliased)
 		return 1;
+
 	port = aliased ? alias_port(p->sport) : p->sport;
 	reply.source = nat_port ? d->addr : p->destination;
 	reply.destination = aliased ? d->source : p->source;
@@ -84,8 +86,10 @@ __noinline int ask_for_client(struct context *ctx, const struct packet *p, __u32
 	reply.protocol = p->protocol;
 	client = (struct asker){ p->source, p->sport, nat_port != 0, READ(k->now), slot };
 	bpf_map_update_elem(&askers, &reply, &client, BPF_ANY);
+
 	if (!(READ(k->uses) & USES_ASKERS))
 		__sync_fetch_and_or(&k->uses, USES_ASKERS);
+
 	return !aliased || translate(ctx, p, true, &reply.destination, port);
 }
 
@@ -97,11 +101,13 @@ __noinline int drop_alias(struct context *ctx, const struct packet *p)
 
 	if (!p || p->flags & PACKET_QUOTED)
 		return 0;
+
 	sent = *p;
 	if (p->family == FAMILY_V4)
 		failed = read_frame(ctx, ETH_HLEN + offsetof(struct iphdr, saddr), &sent.source.word[3], sizeof(__be32));
 	else
 		failed = read_frame(ctx, ETH_HLEN + offsetof(struct ipv6hdr, saddr), &sent.source, sizeof(sent.source));
+
 	return !failed && !same_addr(&sent.source, &p->source) && translate(ctx, &sent, true, &p->source, p->sport);
 }
 
@@ -123,10 +129,12 @@ __noinline int recent_asker(const struct packet *p, __u32 ports, __u32 kind, str
 
 	if (!p || !client)
 		return 0;
+
 	key = asker_key(p, ports, kind);
 	found = bpf_map_lookup_elem(&askers, &key);
 	if (!found || (__s32)(now_ms() - found->asked) > ASKER_TIME)
 		return 0;
+
 	*client = *found;
 	return 1;
 }
@@ -141,6 +149,7 @@ __noinline int has_asked(const struct packet *p, const struct asker *client)
 
 	if (!p || !client)
 		return 0;
+
 	asked.source = client->addr;
 	asked.destination = p->source;
 	asked.sport = client->port;
@@ -161,9 +170,11 @@ static __always_inline bool find_asker(const struct packet *p, struct asker *cli
 		return true;
 	if (!is_virtual(&p->source))
 		return false;
+
 	*client = (struct asker){ p->source, alias_port(p->dport), 0, now_ms(), 0 };
 	if (has_asked(p, client))
 		return true;
+
 	client->addr = p->destination;
 	client->port = p->dport;
 	return has_asked(p, client);
@@ -228,11 +239,13 @@ static __always_inline int to_asker(struct context *ctx, struct scratch *s, cons
 
 	if (p->flags & PACKET_FIRST_FRAGMENT)
 		note_fragments(p, s->fragment, client);
+
 	fit_mss(ctx, p, client->slot);
 	if (!readdress(ctx, p, client))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (!client->by_nat)
 		return into_lo(ctx, OUTCOME_FORWARD_LOCAL_CLIENT);
+
 	p->destination = client->addr;
 	p->dport = client->port;
 	hash_packet(p);

@@ -94,6 +94,7 @@ static __always_inline void fill_note(struct note *n, const struct packet *p, __
 	n->mark = p->mark;
 	n->server = c ? READ(c->dest) : 0;
 	n->state = c ? (__u32)READ(c->state) & 0xffff : 0;
+
 	if (c && slot & SLOT_REVERSE)
 		n->state |= NOTE_REPLY;
 }
@@ -108,17 +109,21 @@ __noinline int note_packet(const struct packet *p, __u32 outcome, __u32 ifindex)
 
 	if (!p || !k)
 		return 0;
+
 	r = bpf_map_lookup_elem(&recorders, &zero);
 	if (!r)
 		return 0;
+
 	if (!within_limit(outcome % OUTCOME_ROWS, NOTES_PER_SECOND, READ(k->now) / 1000)) {
 		__sync_fetch_and_add(&r->skipped, 1);
 		return 0;
 	}
+
 	at = __sync_fetch_and_add(&r->written, 1) % NOTES;
 	n = bpf_map_lookup_elem(&notes, &at);
 	if (n)
 		fill_note(n, p, outcome, ifindex, k);
+
 	return 0;
 }
 
@@ -163,22 +168,26 @@ __noinline int emit_event(struct context *ctx, const struct packet *p, __u32 out
 
 	if (!p || !k)
 		return 0;
+
 	w = bpf_map_lookup_elem(&watches, &zero);
 	if (!w || !is_watched(w, p, outcome, p->in))
 		return 0;
 	if ((__s32)(READ(k->watch_until) - READ(k->now)) < 0)
 		return 0;
+
 	e = within_limit(OUTCOME_ROWS, EVENTS_PER_SECOND, READ(k->now) / 1000) ?
 		    bpf_ringbuf_reserve(&events, sizeof(*e), 0) : NULL;
 	if (!e) {
 		__sync_fetch_and_add(&w->hidden, 1);
 		return 0;
 	}
+
 	fill_note(&e->note, p, outcome, p->in, k);
 	length = frame_length(ctx);
 	e->at = bpf_ktime_get_ns();
 	e->length = length;
 	e->kept = 0;
+
 	if (w->snap) {
 		if (length > w->snap)
 			length = w->snap;
@@ -191,8 +200,10 @@ __noinline int emit_event(struct context *ctx, const struct packet *p, __u32 out
 				e->kept = length;
 		}
 	}
+
 	if (!AT_TC && e->kept >= ETH_HLEN && is_handed_over(e->frame))
 		show_as_sent(e->frame);
+
 	bpf_ringbuf_submit(e, 0);
 	return 1;
 }
@@ -244,11 +255,13 @@ static __always_inline int end(struct context *ctx, const struct packet *p, int 
 		issue_receipt(ctx, finished >> 8 != OUTCOME_PASS_MALFORMED);
 	if (!is_recorded(verdict, finished >> 8) && !watching(control(), WATCH_TRACE | WATCH_CAPTURE))
 		return verdict_of(verdict);
+
 	s = scratch();
 	if (s) {
 		s->packet = *p;
 		s->finished = finished;
 		jump(ctx, STAGE_RECORD);
 	}
+
 	return verdict_of(verdict);
 }

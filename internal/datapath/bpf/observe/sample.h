@@ -87,6 +87,7 @@ static __always_inline void note_data(struct sender *from, __u32 offset, __u32 s
 		from->repeats = 0;
 		return;
 	}
+
 	from->resent++;
 	from->repeats = offset == from->repeated ? from->repeats + 1 : 1;
 	from->repeated = offset;
@@ -99,6 +100,7 @@ static __always_inline void note_ack(struct sender *from, __u32 ack, __u32 now)
 		from->first_ack = ack;
 		from->acking = 1;
 	}
+
 	if ((__s32)(ack - from->first_ack - from->acked) > 0) {
 		if (!from->acked && from->bytes)
 			from->waited = now - from->sent_at;
@@ -129,19 +131,24 @@ __noinline int note_segment(struct context *ctx, const struct packet *p, struct 
 
 	if (!p || !from || read_frame(ctx, p->transport, &tcp, sizeof(tcp)))
 		return 0;
+
 	flags = ((__u8 *)&tcp)[TCP_FLAGS_OFFSET];
 	header = tcp.doff * 4;
 	data_at = p->transport + header;
 	size = p->length + ETH_HLEN - data_at;
+
 	if (flags & TCP_SYN || !from->packets)
 		from->first = bpf_ntohl(tcp.seq) + !!(flags & TCP_SYN);
+
 	from->packets++;
 	from->last_at = now;
 	from->flags |= flags & (TCP_SYN | TCP_RST) ? flags & ~TCP_ACK : flags;
+
 	if (flags & TCP_SYN) {
 		from->syns++;
 		from->syn_header = header;
 	}
+
 	if (flags & TCP_ACK && (from->acking || !(flags & TCP_RST))) {
 		__u32 ack = bpf_ntohl(tcp.ack_seq), options = p->transport + sizeof(tcp);
 		bool gap = shows_gap(ctx, options, data_at, ack) || shows_gap(ctx, options + STAMPS_ROOM, data_at, ack);
@@ -151,14 +158,17 @@ __noinline int note_segment(struct context *ctx, const struct packet *p, struct 
 		from->gap = gap;
 		note_ack(from, ack, now);
 	}
+
 	if (size <= 0 || flags & TCP_RST)
 		return 0;
+
 	offset = flags & TCP_SYN ? 0 : bpf_ntohl(tcp.seq) - from->first; /* with Fast Open, a SYN has data */
 	if (size >= 12 && (!offset || (from->status[1] == '1' && offset == from->bytes))) { /* or it follows a 100 Continue */
 		read_frame(ctx, data_at, from->opening, sizeof(from->opening));
 		if (from_server)
 			read_frame(ctx, data_at + 8, from->status, sizeof(from->status));
 	}
+
 	note_data(from, offset, size, now);
 	return 0;
 }
@@ -175,9 +185,11 @@ __noinline int note_sample(struct context *ctx, const struct packet *p, __u32 sl
 
 	if (!p || !s || !c)
 		return 0;
+
 	state = READ_ACQUIRE(c->state);
 	if (!is_sampled(state))
 		return 0;
+
 	from = &s->sides[from_server];
 	if (s->index == index && s->generation == STATE_GENERATION(state)) {
 		note_segment(ctx, p, from, from_server); /* also the last, which may be a late answer */
@@ -185,6 +197,7 @@ __noinline int note_sample(struct context *ctx, const struct packet *p, __u32 sl
 			return 0;
 		s->left = 1;
 	}
+
 	__sync_val_compare_and_swap(&c->state, state, state & ~STATE_FLAG_SAMPLED);
 	return 0;
 }
@@ -201,11 +214,13 @@ __noinline int begin_sample(struct context *ctx, const struct packet *p, __u32 i
 
 	if (!p || !s || !c || !d)
 		return 0;
+
 	WRITE(d->sampled, now);
 	state = READ(c->state);
 	if (p->protocol != IPPROTO_TCP || p->event != EVENT_SYN || p->flags & PACKET_QUOTED || state & STATE_FLAG_LOCAL ||
 	    is_ftp_control(c, state) || is_closed(state) || (s->index && now - s->began < SAMPLE_TIME))
 		return 0;
+
 	WRITE(s->index, 0);
 	FENCE(index); /* Go takes a row as whole if it has the same index before and after the copy */
 	__builtin_memset(s->sides, 0, sizeof(s->sides));

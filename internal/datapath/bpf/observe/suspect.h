@@ -53,10 +53,13 @@ __noinline int follow_syn(__u64 slot, __u32 index, bool busy)
 
 	if (!h || (busy && READ(h->latest[row])))
 		return 0;
+
 	WRITE(h->latest[row], index);
 	FENCE(index); /* see check_row */
+
 	if (!(READ(h->active[row / 64]) & bit))
 		__sync_fetch_and_or(&h->active[row / 64], bit);
+
 	return 0;
 }
 
@@ -68,6 +71,7 @@ __noinline int report_suspect(__u32 slot, __u32 refused)
 
 	if (!s)
 		return 0;
+
 	s->service.addr = d->vaddr;
 	s->service.port = d->vport;
 	s->service.protocol = d->protocol;
@@ -120,9 +124,11 @@ __noinline int holds_refusal(__u32 index)
 
 	if (!c || !d)
 		return 0;
+
 	state = READ(c->state);
 	if (STATE_LIFE(state) != LIFE_LIVE || !awaits_answer(c, state, d))
 		return 0;
+
 	report_refusal(READ(c->dest));
 	return !(state & STATE_FLAG_HELD) && __sync_val_compare_and_swap(&c->state, state, state | STATE_FLAG_HELD) == state;
 }
@@ -136,9 +142,11 @@ __noinline int keeps_following(__u32 index, __u32 now)
 
 	if (!c || !d)
 		return 0;
+
 	state = READ_ACQUIRE(c->state);
 	if (!in_use(state) || !awaits_answer(c, state, d))
 		return 0;
+
 	return (__s32)(now - READ(c->seen)) < HANDSHAKE_TIMEOUT || !report_suspect(READ(c->dest), false);
 }
 
@@ -152,16 +160,21 @@ __noinline int check_row(__u64 number, __u32 now)
 
 	if (!h)
 		return 0;
+
 	last = h->followed[row];
 	if (keeps_following(last, now))
 		return 0;
+
 	h->followed[row] = __sync_lock_test_and_set(&h->latest[row], 0);
 	if (last || h->followed[row])
 		return 0;
+
 	before = __sync_fetch_and_and(&h->active[row / 64], ~bit);
 	MERGE(before); /* a full barrier */
+
 	if (READ(h->latest[row]))
 		__sync_fetch_and_or(&h->active[row / 64], bit);
+
 	return 0;
 }
 

@@ -55,6 +55,7 @@ __noinline int skip_option(struct context *ctx, struct chain *c)
 		return CHAIN_BROKEN;
 	if (kind == IPV4_OPTION_END)
 		return CHAIN_ENDS;
+
 	if (kind == IPV4_OPTION_NOP) {
 		c->at++;
 		return CHAIN_GOES_ON;
@@ -64,6 +65,7 @@ __noinline int skip_option(struct context *ctx, struct chain *c)
 		return CHAIN_BROKEN;
 	if (kind == IPV4_OPTION_LOOSE_ROUTE || kind == IPV4_OPTION_STRICT_ROUTE)
 		c->is_source_routed = true;
+
 	c->at += size;
 	return CHAIN_GOES_ON;
 }
@@ -84,6 +86,7 @@ __noinline int skip_extension(struct context *ctx, struct chain *c)
 	size = (header.length + 1) * 8;
 	if (c->protocol == IPPROTO_ROUTING && header.segments_left)
 		c->is_source_routed = true;
+
 	if (c->protocol == IPPROTO_FRAGMENT) {
 		if (c->is_fragment)
 			return CHAIN_BROKEN;

@@ -22,6 +22,7 @@ __noinline int parse_chain(struct context *ctx)
 
 	if (!s)
 		return PARSED_MALFORMED;
+
 	p = &s->packet;
 	if (!read_chain(ctx, ETH_HLEN, p->family, &c) || c.transport > ETH_HLEN + p->length)
 		return PARSED_REFUSED;
@@ -29,6 +30,7 @@ __noinline int parse_chain(struct context *ctx)
 	p->protocol = c.protocol;
 	p->transport = c.transport;
 	s->fragment = c.id;
+
 	if (c.fragment_header)
 		p->flags |= PACKET_FRAGMENT_HEADER;
 
@@ -37,6 +39,7 @@ __noinline int parse_chain(struct context *ctx)
 
 		return is_whole ? PARSED_ICMP : PARSED_PROTOCOL;
 	}
+
 	/* The chain of a later fragment ends early if options follow the fragment header. */
 	if (!is_transport(p->protocol) && !is_extension(p->protocol))
 		return PARSED_PROTOCOL;
@@ -53,6 +56,7 @@ __noinline int parse_chain(struct context *ctx)
 		return PARSED_MALFORMED;
 	if (!expose(ctx, p->transport + transport_header(p)))
 		return AT_TC ? PARSED_REFUSED : PARSED_SPLIT;
+
 	return parse_transport(frame_at(ctx, p->transport), (void *)(long)ctx->data_end, p);
 }
 
@@ -72,6 +76,7 @@ static __always_inline bool strip_options4(struct context *ctx, __u32 excess)
 	ip.ihl = sizeof(ip) / 4;
 	if (ip.tot_len) /* 0: BIG TCP */
 		ip.tot_len = bpf_htons(bpf_ntohs(ip.tot_len) - excess);
+
 	ip.check = 0;
 	ip.check = fold(bpf_csum_diff(NULL, 0, (void *)&ip, sizeof(ip), 0));
 
@@ -94,6 +99,7 @@ static __always_inline bool strip_options6(struct context *ctx, const struct cha
 
 	if (read_frame(ctx, c->fragment_header, &h.extension, sizeof(h.extension)))
 		return false;
+
 	h.ip.nexthdr = IPPROTO_FRAGMENT;
 	h.extension.next = c->protocol;
 	return shrink_headers(ctx, excess) && store(ctx, ETH_HLEN, &h, sizeof(h));
@@ -108,12 +114,14 @@ __noinline int strip_options(struct context *ctx, struct packet *p)
 
 	if (!p)
 		return false;
+
 	excess = options_length(p);
 	if (!excess)
 		return true;
 
 	if (!read_chain(ctx, ETH_HLEN, p->family, &c))
 		return false;
+
 	p->transport -= excess;
 	p->length -= excess;
 	return p->family == FAMILY_V4 ? strip_options4(ctx, excess) : strip_options6(ctx, &c, excess);

@@ -50,6 +50,7 @@ static __always_inline void note_tcp_flags(struct packet *p, __u8 flags)
 	p->event = EVENT_ACK;
 	if ((flags & (TCP_RST | TCP_SYN | TCP_FIN | TCP_ACK)) == TCP_ACK)
 		return; /* the common case */
+
 	if (flags & TCP_RST)
 		p->event = EVENT_RST, p->flags |= PACKET_RST;
 	else if (flags & TCP_SYN)
@@ -60,6 +61,7 @@ static __always_inline void note_tcp_flags(struct packet *p, __u8 flags)
 		p->event = EVENT_ACK;
 	else
 		p->event = EVENT_NONE;
+
 	if (flags & TCP_SYN)
 		p->flags |= flags & TCP_ACK ? PACKET_SYN : PACKET_SYN | PACKET_OPENS;
 }
@@ -126,11 +128,13 @@ static __always_inline enum parsed parse_v4(struct context *ctx, void *data, voi
 		return PARSED_MALFORMED;
 	if (!is_transport(ip->protocol) && ip->protocol != IPPROTO_ICMP)
 		return PARSED_PROTOCOL;
+
 	p->length = bpf_ntohs(ip->tot_len);
 	if (!p->length && segment_size(ctx))
 		p->length = frame_length(ctx) - ETH_HLEN; /* BIG TCP: too long for the field */
 	if (p->length < sizeof(*ip) || !frame_holds(ctx, data, end, p->length))
 		return PARSED_MALFORMED;
+
 	set_v4(&p->source, ip->saddr);
 	set_v4(&p->destination, ip->daddr);
 	p->family = FAMILY_V4;
@@ -142,6 +146,7 @@ static __always_inline enum parsed parse_v4(struct context *ctx, void *data, voi
 		return PARSED_CHAIN;
 	if (p->protocol == IPPROTO_ICMP)
 		return PARSED_ICMP;
+
 	return parse_transport(ip + 1, end, p);
 }
 
@@ -164,26 +169,31 @@ static __always_inline enum parsed parse_v6(struct context *ctx, void *data, voi
 		return PARSED_MALFORMED;
 	if (!is_transport(ip->nexthdr) && ip->nexthdr != IPPROTO_ICMPV6 && !is_extension(ip->nexthdr))
 		return PARSED_PROTOCOL;
+
 	p->length = bpf_ntohs(ip->payload_len) + sizeof(*ip);
 	if (!ip->payload_len && segment_size(ctx))
 		p->length = frame_length(ctx) - ETH_HLEN; /* BIG TCP */
 	if (!frame_holds(ctx, data, end, p->length))
 		return PARSED_MALFORMED;
+
 	set_v6(&p->source, &ip->saddr);
 	set_v6(&p->destination, &ip->daddr);
 	p->family = FAMILY_V6;
 	p->protocol = ip->nexthdr;
 	p->hops = ip->hop_limit;
 	p->transport = ETH_HLEN + sizeof(*ip);
+
 	if (has_jumbo_header(ctx, ip, end)) {
 		p->protocol = IPPROTO_TCP;
 		p->transport += JUMBO_HEADER;
 		return parse_transport((void *)(ip + 1) + JUMBO_HEADER, end, p);
 	}
+
 	if (is_extension(p->protocol))
 		return PARSED_CHAIN;
 	if (p->protocol == IPPROTO_ICMPV6)
 		return PARSED_ICMP;
+
 	return parse_transport(ip + 1, end, p);
 }
 
@@ -195,6 +205,7 @@ static __always_inline enum parsed parse(struct context *ctx, struct packet *p)
 
 	if (data + ETH_HLEN > end)
 		return PARSED_OTHER;
+
 	p->mac = *(__u64 *)data & MAC_BITS;
 	type = *(__be16 *)(data + 2 * ETH_ALEN); /* struct ethhdr is packed: it is read by bytes */
 	if (type == bpf_htons(ETH_P_IP))
@@ -203,6 +214,7 @@ static __always_inline enum parsed parse(struct context *ctx, struct packet *p)
 		return parse_v6(ctx, data, end, p);
 	if (type == bpf_htons(ETH_P_ARP))
 		return PARSED_ARP;
+
 	return PARSED_OTHER;
 }
 
@@ -227,11 +239,14 @@ static __always_inline __u32 wire_length(struct context *ctx, const struct packe
 		return p->length;
 	if (segment_size(ctx) == SEGMENTS_VARY)
 		return 0; /* if they are too large, the sender learns it from a retransmission, which is a single packet */
+
 	if (p->protocol == IPPROTO_TCP) {
 		read_frame(ctx, p->transport + TCP_FLAGS_OFFSET - 1, &offset, sizeof(offset));
 		header = (offset >> 4) * 4;
 	}
+
 	if (is_jumbo(ctx, p))
 		header -= JUMBO_HEADER; /* the segments have none */
+
 	return p->transport - ETH_HLEN + header + segment_size(ctx);
 }

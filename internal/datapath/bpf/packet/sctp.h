@@ -61,9 +61,11 @@ __noinline __u32 leading_chunk(struct context *ctx, __u32 at, __u32 end)
 		return CHUNK_DATA;
 	if ((first.type != CHUNK_COOKIE_ECHO && first.type != CHUNK_COOKIE_ACK) || bpf_ntohs(first.length) < sizeof(first))
 		return first.type;
+
 	at += padded_length(&first);
 	if (at + sizeof(next) > end || read_frame(ctx, at, &next, sizeof(next)) || next.type != CHUNK_ABORT)
 		return first.type;
+
 	return CHUNK_TYPES + CHUNK_ABORT;
 }
 

@@ -32,23 +32,29 @@ __noinline long sum_bytes(struct context *ctx, __u32 length)
 
 	if (!chunk)
 		return -1;
+
 	for (int i = 0; i < SUM_CHUNKS && length - at >= SUM_CHUNK; i++, at += SUM_CHUNK) {
 		if (read_frame(ctx, ETH_HLEN + at, chunk, SUM_CHUNK))
 			return -1;
 		sum = bpf_csum_diff(NULL, 0, (void *)chunk, SUM_CHUNK, sum);
 	}
+
 	rest = length - at;
 	MERGE(rest);
 	MERGE(at);
+
 	if (!rest)
 		return sum & 0xffffffff;
 	if (rest > SUM_CHUNK)
 		return -1;
+
 	__builtin_memset(chunk, 0, sizeof(*chunk));
+
 	/* 1 to SUM_CHUNK, which the verifier of 6.1 does not see by itself. */
 	rest = ((rest - 1) & (SUM_CHUNK - 1)) + 1;
 	if (read_frame(ctx, ETH_HLEN + at, chunk, rest))
 		return -1;
+
 	sum = bpf_csum_diff(NULL, 0, (void *)chunk, SUM_CHUNK, sum);
 	return sum & 0xffffffff;
 }
@@ -67,6 +73,7 @@ static __always_inline bool is_whole(struct context *ctx, const struct scratch *
 		return false;
 	if (p->protocol != IPPROTO_UDP)
 		return p->protocol == IPPROTO_TCP; /* SCTP has a CRC instead */
+
 	/* UDP's checksum does not cover bytes after the datagram (RFC 9868). */
 	return (void *)(udp + 1) <= end && udp->check && bpf_ntohs(udp->len) == transport_length(p);
 }
@@ -110,6 +117,7 @@ __noinline long sum_extensions(struct context *ctx, __u32 at)
 	without = sum_bytes(ctx, first - ETH_HLEN);
 	if (with < 0 || without < 0)
 		return -1;
+
 	return fold32(replaced32(without, with) + replaced16(bpf_htons(c.protocol), bpf_htons(kind)) +
 		      bpf_htons(c.transport - first));
 }

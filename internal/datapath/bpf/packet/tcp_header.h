@@ -83,12 +83,14 @@ __noinline int read_option(struct segment *h)
 
 	if (!h || h->at >= h->size)
 		return 0;
+
 	at = h->at;
 	option = &h->byte[at & IN_HEADER];
 	kind = option[0];
 	size = kind == OPTION_NOP ? 1 : option[1];
 	if (kind == OPTION_END || (kind != OPTION_NOP && size < 2) || at + size > h->size)
 		return 0;
+
 	h->at = at + size;
 	if (kind == OPTION_STAMPS && size == STAMPS_SIZE) {
 		h->stamps = at + 2;
@@ -102,6 +104,7 @@ __noinline int read_option(struct segment *h)
 	} else if (kind == OPTION_SACK_OK && size == 2) {
 		h->offer.sack = true;
 	}
+
 	return h->at < h->size;
 }
 

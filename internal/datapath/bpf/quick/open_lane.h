@@ -38,6 +38,7 @@ static __always_inline void set_exit(struct context *ctx, struct lane *l, const 
 	put_macs(l->macs, hop, READ(device->mac));
 	l->out = 0;
 	l->verdict = XDP_REDIRECT;
+
 	if (sends_back(ctx, device, flags))
 		l->verdict = XDP_TX;
 	else if (takes_redirects(flags))
@@ -72,6 +73,7 @@ __noinline int open_lane(struct context *ctx, struct lane *l, __u64 state, __u8 
 
 	if (!l || !d || !k || frame + ETH_HLEN > (void *)(long)ctx->data_end)
 		return 0;
+
 	stamp = lane_stamp(k); /* read first, so a transaction that ends meanwhile invalidates the lane */
 	FENCE(stamp);
 	hop = READ(d->hop.word);
@@ -79,9 +81,11 @@ __noinline int open_lane(struct context *ctx, struct lane *l, __u64 state, __u8 
 		return 0;
 	if (is_fullnat(state) && d->rip_family != d->family)
 		return 0;
+
 	device = device_at(HOP_DEVICE(hop));
 	if (!device || !READ(device->ifindex) || !is_own_mac(ctx, ingress_ifindex_of(ctx), mac_word(frame)))
 		return 0;
+
 	l->key = lane_key(state, protocol, slot);
 	l->arrival = lane_arrival(ctx, frame);
 	l->stamp = stamp;
@@ -90,7 +94,9 @@ __noinline int open_lane(struct context *ctx, struct lane *l, __u64 state, __u8 
 	l->port = d->port;
 	l->way = STATE_FORWARD(state) == FORWARD_MASQ ? LANE_MASQ : is_fullnat(state) ? LANE_FULLNAT : LANE_ROUTE;
 	set_exit(ctx, l, device, hop);
+
 	if (STATE_FORWARD(state) == FORWARD_TUNNEL)
 		set_tunnel(l, d, READ(k->now));
+
 	return 1;
 }

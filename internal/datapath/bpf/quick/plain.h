@@ -54,6 +54,7 @@ static __always_inline bool is_plain(struct context *ctx, struct plain f, void *
 		return false;
 	if (f.family == FAMILY_V6 && (v6->version != 6 || v6->hop_limit <= 1))
 		return false;
+
 	return plain_length(f) >= headers &&
 	       ETH_HLEN + plain_length(f) <= (AT_TC ? frame_length(ctx) : (__u64)(end - f.data));
 }
@@ -124,5 +125,6 @@ static __always_inline struct packet plain_packet(struct plain f)
 		set_v6(&p.source, plain_addr(f, SOURCE));
 		set_v6(&p.destination, plain_addr(f, DESTINATION));
 	}
+
 	return p;
 }

@@ -23,11 +23,13 @@ static __always_inline int quick_to_server(struct context *ctx, struct plain f, 
 
 	if (needs_full_path(state) || is_ftp_control(c, state))
 		return FULL_PATH;
+
 	l = usable_lane(ctx, f, state, slot, k);
 	if (!l)
 		return is_changing(f, state) ? try_change(ctx) : FULL_PATH;
 	if (is_standby(&c->vaddr, k))
 		return FULL_PATH;
+
 	now = READ(k->now);
 	if (unlikely(READ(k->uses) & USES_ACCESS)) {
 		rule = admitting_rule(ctx, index, state, k);
@@ -37,6 +39,7 @@ static __always_inline int quick_to_server(struct context *ctx, struct plain f, 
 	} else if (!touch(c, state, now)) {
 		return FULL_PATH;
 	}
+
 	return send_by_lane(ctx, f, l, c, index, state, slot, k);
 }
 
@@ -53,10 +56,12 @@ static __always_inline int quick_to_client(struct context *ctx, struct plain f, 
 		return FULL_PATH; /* the full path must mark its template as assured */
 	if (!is_usual(state, f.protocol, d, k))
 		return is_changing(f, state) ? try_change(ctx) : FULL_PATH;
+
 	hop = READ(c->hop);
 	device = client_device(ctx, f, c, hop, k);
 	if (!device || !touch(c, state, READ(k->now)))
 		return FULL_PATH;
+
 	return send_reply(ctx, f, r, device, hop);
 }
 
@@ -120,6 +125,7 @@ static __always_inline int quick(struct context *ctx)
 
 	if ((void *)(v4 + 1) > end || has_tag(ctx))
 		return FULL_PATH;
+
 	type = *(pair16 *)(data + 2 * ETH_ALEN);
 	if (likely(type == bpf_htons(ETH_P_IP) && v4->protocol == IPPROTO_TCP))
 		return quick_as(ctx, (struct plain){ data, FAMILY_V4, IPPROTO_TCP }, end);
@@ -129,5 +135,6 @@ static __always_inline int quick(struct context *ctx)
 		return quick_as(ctx, (struct plain){ data, FAMILY_V6, IPPROTO_TCP }, end);
 	if (type == bpf_htons(ETH_P_IPV6) && v6->nexthdr == IPPROTO_UDP)
 		return quick_as(ctx, (struct plain){ data, FAMILY_V6, IPPROTO_UDP }, end);
+
 	return FULL_PATH;
 }

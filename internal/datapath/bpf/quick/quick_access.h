@@ -73,11 +73,14 @@ static __always_inline __u32 admitting_rule(struct context *ctx, __u32 index, __
 
 	if (!cached)
 		return DENIED;
+
 	word = READ(*cached) ^ hash;
 	if (likely(word <= rule_mask))
 		return word;
+
 	rule = search_rule(ctx);
 	if (rule != DENIED)
 		WRITE(*cached, hash | rule);
+
 	return rule;
 }

@@ -50,16 +50,19 @@ static __always_inline int change_to_server(struct context *ctx, struct plain f,
 
 	if (!d || !is_ordinary(c, state, now))
 		return FULL_PATH;
+
 	l = usable_lane(ctx, f, as_established(state, d, k), slot, k);
 	if (!l || is_standby(&c->vaddr, k))
 		return FULL_PATH;
 	if (READ(k->uses) & USES_ACCESS)
 		rule = admitting_rule(ctx, index, state, k);
+
 	MERGE(rule);
 	if (rule == DENIED || !stays_ours(c, index, state, now))
 		return FULL_PATH;
 	if (rule != NO_RULE)
 		count_quick_hit(rule);
+
 	observe_inline(c, index, slot, plain_observation(f, false), d, k);
 	return send_by_lane(ctx, f, l, c, index, state, slot, k);
 }
@@ -79,10 +82,12 @@ static __always_inline int change_to_client(struct context *ctx, struct plain f,
 		return FULL_PATH;
 	if (awaits_answer(c, state, d))
 		return FULL_PATH; /* see holds_refusal */
+
 	hop = READ(c->hop);
 	device = client_device(ctx, f, c, hop, k);
 	if (!device || !stays_ours(c, index, state, now))
 		return FULL_PATH;
+
 	observe_inline(c, index, c->dest, plain_observation(f, true), d, k);
 	return send_reply(ctx, f, r, device, hop);
 }
@@ -95,6 +100,7 @@ static __always_inline int change_as(struct context *ctx, struct plain f)
 
 	if (!k || !shows_headers(ctx, f))
 		return FULL_PATH;
+
 	c = conn_of_client(f, SOURCE, &index, k);
 	if (c) {
 		__u64 state = READ_ACQUIRE(c->state);
@@ -102,6 +108,7 @@ static __always_inline int change_as(struct context *ctx, struct plain f)
 		if (is_request(f, c))
 			return change_to_server(ctx, f, c, index, state, k);
 	}
+
 	return change_to_client(ctx, f, k);
 }
 

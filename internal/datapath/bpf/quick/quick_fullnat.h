@@ -19,6 +19,7 @@ static __always_inline void prefetch_home_and_port(__u64 hash)
 	prefetch_home(hash);
 	if (!own || !b)
 		return;
+
 	WRITE(b->pad[0], 0); /* see prefetch_entry */
 	prefetch_bucket(next, 0);
 	prefetch_bucket(next, 1);

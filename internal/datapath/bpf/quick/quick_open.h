@@ -41,13 +41,16 @@ static __always_inline struct service *known_service(struct service_key *key, co
 
 	if (!own)
 		return NULL;
+
 	known = &own->services[((key->addr.word[3] ^ kind) * 0x9e3779b9u >> 24) % KNOWN_SERVICES];
 	if (likely(known->stamp == stamp && *(pair32 *)&known->key.port == kind && same_addr(&known->key.addr, &key->addr)))
 		return &known->service;
+
 	FENCE(stamp); /* the stamp first, as in open_lane */
 	stored = service_at(key, k);
 	if (!stored)
 		return NULL;
+
 	known->key = *key;
 	known->service = *stored;
 	known->stamp = stamp;
@@ -65,9 +68,11 @@ static __always_inline bool admits(struct context *ctx, struct plain f, const st
 		return false;
 	if (!(READ(k->uses) & USES_ACCESS))
 		return true;
+
 	rule = search_rule(ctx);
 	if (rule == DENIED)
 		return false;
+
 	count_quick_hit(rule);
 	return true;
 }
@@ -91,6 +96,7 @@ static __always_inline struct pick quick_pick(struct plain f, const struct servi
 
 	if (!head || s.flags & SERVICE_PERSISTENT)
 		return (struct pick){ NO_SERVER, 0 };
+
 	switch (stage_of(s.scheduler)) {
 	case STAGE_WALK:
 		if (busy)
@@ -137,6 +143,7 @@ static __always_inline int quick_connect(struct context *ctx, struct plain f, co
 		return ADMITTED;
 	if (pick.tournament == BUSY_SERVICE)
 		keep_busy(d, READ(k->now));
+
 	p.event = EVENT_SYN;
 	p.in = in;
 	state = first_state(&p, d, d->port ? 0 : STATE_FLAG_OWN_PORT, k);
@@ -146,21 +153,27 @@ static __always_inline int quick_connect(struct context *ctx, struct plain f, co
 	c = index ? conn_at(index) : NULL;
 	if (!c || !l)
 		return ADMITTED;
+
 	state |= READ(c->state) & STATE_GENERATION_BITS;
 	fill_tuple(c, &p);
 	c->dest = slot;
 	c->seen = READ(k->now);
+
 	if (STATE_FORWARD(state) == FORWARD_MASQ || is_fullnat(state))
 		c->hop = client_hop(ctx, &p);
+
 	if (is_fullnat(state) && !bind_next_port(index, state, locals)) {
 		unclaim(c, index, state);
 		return ADMITTED;
 	}
+
 	if (!insert_alone(hash, c, index, state))
 		return ADMITTED;
+
 	count_picked(pick, d);
 	if (unlikely(READ(d->flags) & DEST_PROBED))
 		follow_syn(slot, index, pick.tournament == BUSY_SERVICE);
+
 	count_new(slot);
 	return send_by_lane(ctx, f, l, c, index, state, slot, k);
 }
@@ -178,6 +191,7 @@ static __always_inline int open_as(struct context *ctx, struct plain f)
 
 	if (!k || !shows_headers(ctx, f) || READ(k->drop_rate) || READ(k->limit_rate))
 		return FULL_PATH;
+
 	hash = plain_hash(f, SOURCE);
 	key.addr = plain_packet(f).destination;
 	*(pair32 *)&key.port = plain_ports(f)[DESTINATION] | (__u32)(f.protocol | f.family << 8) << 16;
@@ -185,15 +199,18 @@ static __always_inline int open_as(struct context *ctx, struct plain f)
 	in = arrival_interface(ctx, k);
 	if (!service || service->flags & ~PLAIN_SERVICE || may_be_known(f, hash) || !admits(ctx, f, &key, in, k))
 		return FULL_PATH;
+
 	pick = quick_pick(f, service, hash, k);
 	MERGE(pick.slot);
 	MERGE(pick.tournament);
 	result = pick.slot ? quick_connect(ctx, f, &key, hash, pick, READ(service->locals), in, k) : ADMITTED;
 	if (likely(result != ADMITTED))
 		return result;
+
 	s = scratch();
 	if (!s)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	s->service = *service;
 	s->key = key;
 	s->slot = pick.slot;

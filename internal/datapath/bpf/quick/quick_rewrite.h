@@ -39,6 +39,7 @@ static __always_inline __u64 put_plain_addr(struct plain f, enum side side, cons
 		gain = replaced_addr(v6, to);
 		*v6 = *to;
 	}
+
 	return gain;
 }
 
@@ -56,6 +57,7 @@ static __always_inline void fix_checksums(struct context *ctx, struct plain f, _
 		lower_ttl(ctx, f.data, f.family);
 		return;
 	}
+
 	v4->ttl--;
 	v4->check = adjusted(v4->check, addr_gain + replaced16(bpf_htons(0x100), 0));
 	update_skb_csum(ctx, fold48(addr_gain));
@@ -71,6 +73,7 @@ static __always_inline bool rewrite(struct context *ctx, struct plain f, enum si
 		lower_ttl(ctx, f.data, f.family);
 		return translate_summed(ctx, &p, side == SOURCE, to, port);
 	}
+
 	plain_ports(f)[side] = port;
 	fix_checksums(ctx, f, put_plain_addr(f, side, to), replaced16(was, port));
 	return true;
@@ -88,6 +91,7 @@ static __always_inline bool rewrite_both(struct context *ctx, struct plain f, st
 		lower_ttl(ctx, f.data, f.family);
 		return retuple(ctx, &p, to);
 	}
+
 	*ports = to.ports;
 	gain = put_plain_addr(f, SOURCE, to.source);
 	fix_checksums(ctx, f, gain + put_plain_addr(f, DESTINATION, to.destination), replaced32(was, to.ports));

@@ -81,9 +81,11 @@ static __always_inline bool wrap(struct context *ctx, struct plain f, const stru
 	lower_ttl(ctx, f.data, f.family);
 	if (!read_inner_header(ctx, &s, TUNNEL_IPIP, &in) || grow_for_tunnel(ctx, in.size, f.family, TUNNEL_IPIP))
 		return false;
+
 	frame = (void *)(long)ctx->data;
 	if (frame + ETH_HLEN > (void *)(long)ctx->data_end)
 		return false;
+
 	address_by_lane(frame, l);
 	return f.family == FAMILY_V4 ? put_outer4(ctx, d, TUNNEL_IPIP, &in, &unused) :
 				       put_outer6(ctx, d, TUNNEL_IPIP, &in, &unused);
@@ -131,12 +133,15 @@ static __always_inline int send_bound(struct context *ctx, struct plain f, struc
 
 	if (!b || (f.family != FAMILY_V4 && !d))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	note_bound(k);
 	to = tuple_to_server(b, d ? &d->addr : &server, state & STATE_FLAG_OWN_PORT ? c->vport : l->port);
 	confirm_client_hop(ctx, c, READ(k->now));
 	address_by_lane(f.data, l);
+
 	if (!rewrite_both(ctx, f, to))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	return leave_by_lane(l, LANE_FULLNAT, slot, length);
 }
 
@@ -151,18 +156,22 @@ static __always_inline int send_by_lane(struct context *ctx, struct plain f, str
 		count_in(slot, length);
 		return -(int)slot;
 	}
+
 	if (l->way == LANE_ROUTE) {
 		lower_ttl(ctx, f.data, f.family);
 		address_by_lane(f.data, l);
 		return leave_by_lane(l, LANE_ROUTE, slot, length);
 	}
+
 	if (f.family == FAMILY_V4 && l->way == LANE_MASQ) {
 		union addr to = { .word[3] = l->addr4 };
 
 		return masquerade(ctx, f, l, c, &to, state & STATE_FLAG_OWN_PORT ? c->vport : l->port, slot, k);
 	}
+
 	if (has_fullnat && l->way == LANE_FULLNAT)
 		return send_bound(ctx, f, l, c, index, state, slot, k);
+
 	d = dest_at(slot);
 	if (!d)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
@@ -170,6 +179,7 @@ static __always_inline int send_by_lane(struct context *ctx, struct plain f, str
 		return wrap(ctx, f, l, d) ? leave_by_lane(l, LANE_IPIP, slot, length) : finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 	if (f.family == FAMILY_V4)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	return masquerade(ctx, f, l, c, &d->addr, server_port(c, d, state), slot, k);
 }
 
@@ -214,6 +224,7 @@ static __always_inline struct reply find_reply(struct plain f, const struct cont
 		r.state = READ_ACQUIRE(r.c->state);
 		r.d = replying_server(f, r.c, r.state);
 	}
+
 	return r;
 }
 

@@ -104,6 +104,7 @@ static __always_inline struct pace *note_pace(__u32 service, const struct contro
 		end_window(p, service, now, tuned(k, TUNE_BATCH_RATE));
 	if (p->service != service)
 		return NULL;
+
 	p->count++;
 	return p->busy ? p : NULL;
 }

@@ -52,12 +52,15 @@ static __always_inline struct candidate estimated(const struct batches *own, con
 
 	if (!n)
 		return none(head);
+
 	conns = READ(n->word);
 	if (i >= READ(head->servers) || !ELEMENT_WEIGHT(e) || overload_in(conns))
 		return none(head);
+
 	tally = READ(own->tallies[slot % BATCH_ROWS]);
 	if (TALLY_SLOT(tally) != slot)
 		tally = TALLY_ZERO;
+
 	MERGE(tally);
 	active = at_least_0(active_in(conns) + difference(tally, CONNS_ACTIVE) * cpu_count);
 	inactive = at_least_0(inactive_in(conns) + difference(tally, CONNS_INACTIVE) * cpu_count);
@@ -85,6 +88,7 @@ __noinline __u32 pick_cheaper(__u32 block, __u32 service)
 
 	if (!head || !own)
 		return NO_SERVER;
+
 	p = &own->paces[service % PACE_ROWS];
 	best = estimated(own, head, block, p->best);
 	second = estimated(own, head, block, p->second);
@@ -92,14 +96,17 @@ __noinline __u32 pick_cheaper(__u32 block, __u32 service)
 		next = best, best = second, second = next;
 		i = p->best, p->best = p->second, p->second = i;
 	}
+
 	p->phase += GOLDEN_STEP;
 	i = (__u64)p->phase * READ(head->servers) >> 32;
 	next = estimated(own, head, block, i);
 	if (!ELEMENT_WEIGHT(next.element))
 		return ++p->misses > MOST_MISSES ? NO_SERVER : ELEMENT_SLOT(best.element);
+
 	p->misses = 0;
 	if (i != p->best && (p->second == p->best || !is_cheaper(second, next)))
 		p->second = i;
+
 	return ELEMENT_SLOT(is_cheaper(best, next) ? best.element : next.element);
 }
 

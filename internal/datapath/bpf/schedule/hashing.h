@@ -59,22 +59,26 @@ static __always_inline __u32 pick_small_table(const struct service *s, const str
 
 	if (!head || !head->table)
 		return NO_SERVER;
+
 	table = s->block + head->table;
 	if (s->scheduler == SCHED_DH)
 		hash = hash_number(fold_address(&p->destination, p->family));
 	else
 		hash = hash_number(client_number(s, p));
+
 	e = element(table, hash);
 	if (accepts(head, e))
 		return ELEMENT_SLOT(e);
 	if (s->scheduler != SCHED_SH || !(s->flags & SERVICE_HASH_FALLBACK))
 		return NO_SERVER;
+
 	for (__u32 from = 0; from < HASH_BUCKETS; from += STRETCH) {
 		__u32 slot = fall_back(s->block, hash, from);
 
 		if (slot)
 			return slot;
 	}
+
 	return NO_SERVER;
 }
 
@@ -148,6 +152,7 @@ __noinline __u64 probe(__u32 block, __u32 number, __u32 bucket, __u32 from)
 
 	if (!head)
 		return 0;
+
 	table = block + READ(head->table);
 	for (__u32 i = 0; i < PROBES; i++) {
 		__u32 again = number + (from + i + bucket) % MAGLEV_BUCKETS;
@@ -156,6 +161,7 @@ __noinline __u64 probe(__u32 block, __u32 number, __u32 bucket, __u32 from)
 		if (accepts(head, e))
 			return e;
 	}
+
 	return 0;
 }
 
@@ -170,12 +176,14 @@ static __always_inline __u32 pick_maglev(const struct service *s, const struct p
 
 	if (slot || !head || !READ(head->max_weight) || !(s->flags & SERVICE_HASH_FALLBACK))
 		return slot;
+
 	bucket = maglev_bucket(number);
 	for (__u32 from = 0; from < MAGLEV_BUCKETS; from += PROBES) {
 		e = probe(s->block, number, bucket, from);
 		if (ELEMENT_WEIGHT(e))
 			return ELEMENT_SLOT(e);
 	}
+
 	return NO_SERVER;
 }
 

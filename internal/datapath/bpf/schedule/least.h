@@ -211,10 +211,12 @@ static __always_inline __u32 pick_least(const struct service *s, __u64 hash)
 		return NO_SERVER;
 	if (hash % RESCAN_EVERY < GROUPS)
 		rescan_group(s->block, hash % RESCAN_EVERY);
+
 	rescan_changed(s->block, s->id);
 	slot = READ(head->step) ? winner(s->block, head) : least_of_groups(s->block);
 	if (slot)
 		return slot;
+
 	rescan_dirty(s->block, ~0ull);
 	return least_of_groups(s->block);
 }

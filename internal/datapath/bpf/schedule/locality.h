@@ -89,6 +89,7 @@ static __always_inline __u32 pick_lblc(const struct service *s, const struct pac
 
 	if (!head)
 		return NO_SERVER;
+
 	key = locality_key(head, p);
 	l = bpf_map_lookup_elem(&localities, &key);
 	if (l && fresh.used - READ(l->used) <= expiration(TUNE_LBLC_EXPIRATION)) {
@@ -97,10 +98,12 @@ static __always_inline __u32 pick_lblc(const struct service *s, const struct pac
 		if (slot)
 			return slot;
 	}
+
 	slot = pick_least(s, p->hash);
 	d = bpf_map_lookup_elem(&dests, &slot);
 	if (!slot || !d)
 		return NO_SERVER;
+
 	fresh.server = name_of(slot, d);
 	bpf_map_update_elem(&localities, &key, &fresh, BPF_ANY);
 	return slot;
@@ -128,6 +131,7 @@ __noinline int find_least(struct replicas *r, struct found *best, __u32 from, __
 {
 	if (!r || !best)
 		return 0;
+
 	for (__u32 nth = from; nth < from + REPLICAS_AT_ONCE && nth < READ(r->joined); nth++) {
 		__u32 name = replica(r, nth), slot = NAME_SLOT(name);
 		struct dest *d = bpf_map_lookup_elem(&dests, &slot);
@@ -140,6 +144,7 @@ __noinline int find_least(struct replicas *r, struct found *best, __u32 from, __
 		if (weight && !is_overloaded(slot) && (!best->weight || less(cost, weight, best->cost, best->weight)))
 			*best = (struct found){ cost, weight, nth, name };
 	}
+
 	return 1;
 }
 
@@ -148,6 +153,7 @@ __noinline int find_most(struct replicas *r, struct found *most, __u32 from, __u
 {
 	if (!r || !most)
 		return 0;
+
 	for (__u32 nth = from; nth < from + REPLICAS_AT_ONCE && nth < READ(r->joined); nth++) {
 		__u32 name = replica(r, nth), slot = NAME_SLOT(name);
 		struct dest *d = bpf_map_lookup_elem(&dests, &slot);
@@ -160,6 +166,7 @@ __noinline int find_most(struct replicas *r, struct found *most, __u32 from, __u
 		if (weight && (!most->weight || less(most->cost, most->weight, cost, weight)))
 			*most = (struct found){ cost, weight, nth, name };
 	}
+
 	return 1;
 }
 
@@ -215,6 +222,7 @@ static __always_inline void begin_set(const struct locality_key *key, __u32 name
 
 	if (!r)
 		return;
+
 	r->used = now;
 	r->changed = now;
 	r->size = 1;
@@ -236,10 +244,12 @@ static __always_inline __u32 pick_lblcr(const struct service *s, const struct pa
 
 	if (!head)
 		return NO_SERVER;
+
 	key = locality_key(head, p);
 	r = bpf_map_lookup_elem(&replica_sets, &key);
 	if (r && now - READ(r->used) > old)
 		r = NULL;
+
 	if (r) {
 		__u32 least = least_of_set(r, s->id);
 
@@ -250,13 +260,16 @@ static __always_inline __u32 pick_lblcr(const struct service *s, const struct pa
 		if (slot)
 			return slot;
 	}
+
 	slot = pick_least(s, p->hash);
 	d = bpf_map_lookup_elem(&dests, &slot);
 	if (!slot || !d)
 		return NO_SERVER;
+
 	if (r)
 		join(r, name_of(slot, d), now);
 	else
 		begin_set(&key, name_of(slot, d), now);
+
 	return slot;
 }

@@ -82,20 +82,25 @@ static __always_inline int persist(struct context *ctx, struct scratch *s)
 
 	if (!k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	template_packet(&wanted, s);
 	t = find(&wanted, &slot);
 	if (t && expired(t, READ(t->state), READ(k->now)) && !CONTROLLED(READ(t->hop))) {
 		expire(SLOT_INDEX(slot));
 		t = NULL;
 	}
+
 	if (!t)
 		return schedule(ctx, &s->service);
+
 	if (!template_is_valid(t, k)) {
 		invalidate(SLOT_INDEX(slot));
 		return schedule(ctx, &s->service);
 	}
+
 	if (s->packet.flags & PACKET_REUSES)
 		end_reused(&s->packet);
+
 	return use_template(ctx, s, t, SLOT_INDEX(slot), k);
 }
 
@@ -108,6 +113,7 @@ static __always_inline __u64 fill_template(struct conn *c, const struct packet *
 	word |= (__u64)(d->forwarding & 3) << STATE_FORWARD_SHIFT;
 	if (!t->dport)
 		word |= STATE_FLAG_OWN_PORT;
+
 	word |= (__u64)(s->service.persistence & 0xffffff) << STATE_TIMEOUT_SHIFT;
 	fill_tuple(c, t);
 	c->dest = s->slot;
@@ -128,9 +134,11 @@ static __always_inline int begin_template(struct context *ctx, struct scratch *s
 
 	if (!d || !k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	template_packet(&t, s);
 	if (!may_create_entry(&s->packet, k))
 		return without_entry(ctx, s, OUTCOME_DROP_HALF_OPEN);
+
 	hash = source_hash(&t);
 	index = take_entry(hash, READ(k->now), true);
 	c = conn_at(index);
@@ -138,13 +146,16 @@ static __always_inline int begin_template(struct context *ctx, struct scratch *s
 		end_half_open(hash, READ(k->now));
 		return without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
 	}
+
 	inserted = insert(&t, hash, c, index, fill_template(c, &t, s, d, READ(k->now)));
 	if (inserted == INSERTED)
 		return use_template(ctx, s, c, index, k);
 	if (inserted != INSERTED_BY_RIVAL)
 		return without_entry(ctx, s, OUTCOME_DROP_TABLE_FULL);
+
 	c = find(&t, &slot);
 	if (!c)
 		return finish(OUTCOME_DROP_CONTENDED, XDP_DROP);
+
 	return use_template(ctx, s, c, SLOT_INDEX(slot), k);
 }

@@ -82,6 +82,7 @@ __noinline __u64 next_in_stretch(__u32 block, __u64 cursor)
 
 	if (!head || !READ(head->max_weight))
 		return 0;
+
 	for (__u32 round = 0; round < STRETCH; round++, i++) {
 		/* All ones if i is in the list. The length is read again in each round, so that the verifier does not follow
 		 * each possible length separately. */
@@ -101,6 +102,7 @@ __noinline __u64 next_in_stretch(__u32 block, __u64 cursor)
 		if (ELEMENT_WEIGHT(READ(c->word[i % CHUNK_WORDS])) >= (__u64)weight)
 			return (__u64)weight << 32 | (i + 1);
 	}
+
 	return WALK_ON | (__u64)weight << 32 | i;
 }
 
@@ -129,11 +131,13 @@ static __always_inline __s64 usable_weight(__u32 block, __u32 i)
 
 	if (!c)
 		return -1;
+
 	e = READ(c->word[i % CHUNK_WORDS]);
 	slot = ELEMENT_SLOT(e);
 	n = bpf_map_lookup_elem(&dest_conns, &slot);
 	if (!n)
 		return -1;
+
 	return ELEMENT_WEIGHT(e) & ~overload_in(READ(n->word));
 }
 
@@ -216,19 +220,24 @@ __noinline __u64 next_within_limits(__u32 block, __u64 cursor)
 
 	if (!head)
 		return 0;
+
 	highest = READ(head->max_weight);
 	step = READ(head->step);
 	if (!highest || !step)
 		return 0;
+
 	found = next_from(block, (__u32)cursor, weight);
 	if (found)
 		return (__u64)weight << 32 | found;
+
 	most = walk_all(block).most;
 	if (!most)
 		return (__u32)cursor && weight <= step ? 0 : (__u64)highest << 32;
+
 	weight = fitting(weight - step, step, most);
 	if (weight <= 0)
 		weight = fitting(highest, step, most);
+
 	return (__u64)weight << 32 | next_from(block, 0, weight);
 }
 
@@ -242,10 +251,12 @@ static __always_inline __u64 next_neighbour(const struct block_head *head, __u32
 		i = 0;
 		weight -= READ(head->step);
 	}
+
 	if (weight <= 0)
 		weight = READ(head->max_weight);
 	if (!READ(head->max_weight) || ELEMENT_WEIGHT(element(block + 1, i)) < (__u64)weight)
 		return 0;
+
 	return (__u64)weight << 32 | (i + 1);
 }
 
@@ -265,6 +276,7 @@ static __always_inline __u32 pick_walk(const struct service *s)
 
 	if (!head)
 		return NO_SERVER;
+
 	for (int try = 0; try < 3; try++) {
 		__u64 old = READ(head->cursor);
 
@@ -272,6 +284,7 @@ static __always_inline __u32 pick_walk(const struct service *s)
 		if (!cursor || __sync_val_compare_and_swap(&head->cursor, old, cursor) == old)
 			break;
 	}
+
 	return (__u32)cursor ? ELEMENT_SLOT(element(s->block + 1, (__u32)cursor - 1)) : NO_SERVER;
 }
 

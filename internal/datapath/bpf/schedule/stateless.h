@@ -36,6 +36,7 @@ static __always_inline __u32 pick_by_hash(const struct service *s, __u64 hash)
 
 	if (!head || !READ(head->servers))
 		return NO_SERVER;
+
 	i = (hash >> 32) % READ(head->servers);
 	for (__u32 try = 0; try < STATELESS_TRIES; try++, i++) {
 		__u64 e = element(s->block + 1, i % (READ(head->servers) ?: 1));
@@ -43,6 +44,7 @@ static __always_inline __u32 pick_by_hash(const struct service *s, __u64 hash)
 		if (accepts(head, e))
 			return ELEMENT_SLOT(e);
 	}
+
 	return NO_SERVER;
 }
 
@@ -93,6 +95,7 @@ static __always_inline int stateless(struct context *ctx, struct scratch *s)
 		return finish(s->outcome == OUTCOME_DROP_HALF_OPEN ? OUTCOME_DROP_HALF_OPEN : OUTCOME_DROP_TABLE_FULL,
 			      XDP_DROP);
 	}
+
 	count_in(slot, p->length);
 	if (d->flags & DEST_LOCAL)
 		return finish(OUTCOME_PASS_LOCAL_SERVER, XDP_PASS);
@@ -100,5 +103,6 @@ static __always_inline int stateless(struct context *ctx, struct scratch *s)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (d->forwarding == FORWARD_TUNNEL)
 		return into_tunnel(ctx, p, slot, OUTCOME_FORWARD_STATELESS);
+
 	return to_server(ctx, p, d, d->port, FORWARD_STATELESS, now_ms());
 }

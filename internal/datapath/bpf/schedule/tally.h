@@ -80,6 +80,7 @@ __noinline int renew_tally(__u32 slot, __u64 change)
 
 	if (!own || !d || READ(d->upper) - 1 < TALLIED_THRESHOLD * cpu_count - 1)
 		return 0;
+
 	row = &own->tallies[slot % BATCH_ROWS];
 	old = READ(*row);
 	if (old && (TALLY_SLOT(old) != slot || __sync_val_compare_and_swap(row, old, 0) != old))
@@ -90,6 +91,7 @@ __noinline int renew_tally(__u32 slot, __u64 change)
 		mark_dirty(d); /* inactive connections alone can wait for the timer */
 	if (__sync_val_compare_and_swap(row, 0, empty + change))
 		return 0;
+
 	WRITE(own->tallied, 1);
 	return 1;
 }
@@ -102,10 +104,12 @@ static __always_inline bool tally(__u32 slot, __u64 change)
 
 	if (!own)
 		return false;
+
 	row = &own->tallies[slot % BATCH_ROWS];
 	old = READ(*row);
 	if (likely(((old + change) & ~TALLY_BYTES) == (__u64)slot << TALLY_SLOT_SHIFT))
 		return __sync_val_compare_and_swap(row, old, old + change) == old;
+
 	return renew_tally(slot, change);
 }
 
@@ -136,10 +140,12 @@ static long close_tally(__u32 row, __u32 *cpu)
 
 	if (!of || !READ(of->tallies[row % BATCH_ROWS]))
 		return 0;
+
 	tally = __sync_lock_test_and_set(&of->tallies[row % BATCH_ROWS], 0);
 	d = tally ? dest_at(TALLY_SLOT(tally)) : NULL;
 	if (!d)
 		return 0;
+
 	settle_tally(tally, d);
 	mark_dirty(d);
 	return 0;

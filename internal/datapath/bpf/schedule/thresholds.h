@@ -66,6 +66,7 @@ static __always_inline void update_overload(struct dest_conns *n, const struct d
 			set_overload(n, after, true);
 		return;
 	}
+
 	if (total == total_conns(before) || !overload_in(before))
 		return;
 	if (lower ? total < lower : total * 4 < (__s64)upper * 3 || !upper)

@@ -41,6 +41,7 @@ static __always_inline __u64 drawn(__u32 block, const struct block_head *head, _
 
 		i += step & below;
 	}
+
 	return element(block + 1, i);
 }
 
@@ -62,6 +63,7 @@ __noinline __u32 less_loaded(__u32 block, __u32 first, __u32 second)
 
 	if (!head || !READ(head->max_weight))
 		return NO_SERVER;
+
 	if (READ(head->rule) & RULE_LIMITS) {
 		a = drawn_within_limits(block, first);
 		b = drawn_within_limits(block, second);
@@ -69,9 +71,11 @@ __noinline __u32 less_loaded(__u32 block, __u32 first, __u32 second)
 		a = drawn(block, head, first);
 		b = drawn(block, head, second);
 	}
+
 	if (less(overhead(ELEMENT_SLOT(b)), ELEMENT_WEIGHT(b),
 		 overhead(ELEMENT_SLOT(a)), ELEMENT_WEIGHT(a)))
 		return ELEMENT_SLOT(b);
+
 	return ELEMENT_SLOT(a);
 }
 

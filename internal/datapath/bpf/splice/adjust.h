@@ -21,14 +21,18 @@ __noinline int adjust_from_client(struct segment *h, const struct adjustment *a)
 {
 	if (!h || !a)
 		return 0;
+
 	set_window(h, rescale(bpf_ntohs(h->tcp.window), a->client_shift));
 	if (!(flags_of(h) & TCP_ACK))
 		return 0;
+
 	add_at(h, ACK_AT, -a->seq);
 	if (h->stamps)
 		add_at(h, h->stamps + sizeof(__be32), -a->stamp);
+
 	for (__u32 i = 0; i < MAX_EDGES && i < h->edges; i++)
 		add_at(h, h->sack + i * sizeof(__be32), -a->seq);
+
 	return 0;
 }
 

@@ -55,6 +55,7 @@ static __always_inline void fill_claim(struct claim *c, const struct packet *p, 
 		__builtin_memcpy(&c->v6.daddr, &p->destination, sizeof(p->destination));
 		c->v6.daddr.in6_u.u6_addr32[0] ^= options;
 	}
+
 	c->tcp.source = p->sport;
 	c->tcp.dest = p->dport;
 	c->tcp.doff = sizeof(c->tcp) / 4;
@@ -104,13 +105,16 @@ static __noinline bool is_cookie(const struct packet *p, __u32 isn, __u32 cookie
 	current = kernel_cookie(&c, p->family, isn);
 	if (current < 0)
 		return false;
+
 	earlier = current - ((current - cookie) & COOKIE_MASK);
 	if (earlier == (__u32)current)
 		return true;
+
 	if (!kernel_accepts(&c, p->family, isn, earlier)) {
 		earlier -= 1 << COOKIE_BITS;
 		if (!kernel_accepts(&c, p->family, isn, earlier))
 			return false;
 	}
+
 	return !kernel_accepts(&c, p->family, isn, earlier - 1);
 }

@@ -32,12 +32,15 @@ static __always_inline __u32 put_options(struct segment *h, const struct draft *
 	if (sack || d->stamps)
 		h->word[n++] = bpf_htonl((sack ? OPTION_SACK_OK << 8 | 2 : nops) << 16 |
 					 (d->stamps ? OPTION_STAMPS << 8 | STAMPS_SIZE : nops));
+
 	if (d->stamps) {
 		h->word[n++] = bpf_htonl(d->tsval);
 		h->word[n++] = bpf_htonl(d->tsecr);
 	}
+
 	if (syn && d->offer.scale != NO_SCALE)
 		h->word[n++] = bpf_htonl(OPTION_NOP << 24 | OPTION_SCALE << 16 | 3 << 8 | d->offer.scale);
+
 	return n;
 }
 
@@ -49,6 +52,7 @@ __noinline int fill_segment(struct segment *h, const struct packet *p, const str
 
 	if (!h || !p || !d)
 		return false;
+
 	__builtin_memset(h->byte, 0, sizeof(h->byte));
 	h->tcp.source = d->back ? p->dport : p->sport;
 	h->tcp.dest = d->back ? p->sport : p->dport;
@@ -60,15 +64,18 @@ __noinline int fill_segment(struct segment *h, const struct packet *p, const str
 	n = READ(h->size) % 16; /* hides the value from the verifier, which would follow each possibility */
 	h->byte[TCP_FLAGS_OFFSET - 1] = n << 4;
 	h->size = n * 4;
+
 	if (d->header) {
 		put_proxy_header(&h->word[n], p);
 		h->size += proxy_header_size(p->family);
 	}
+
 	sum = bpf_htons(IPPROTO_TCP) + bpf_htons(h->size) + (__u64)p->source.word[3] + p->destination.word[3];
 	if (p->family != FAMILY_V4) {
 		for (int i = 0; i < 3; i++)
 			sum += (__u64)p->source.word[i] + p->destination.word[i];
 	}
+
 	h->tcp.check = fold(bpf_csum_diff(NULL, 0, h->word, sizeof(h->word), fold32(sum)));
 	return true;
 }
@@ -85,6 +92,7 @@ static __always_inline long put_ip(struct context *ctx, __u8 family, const union
 		__builtin_memcpy(&v6.daddr, to, sizeof(*to));
 		return write_frame(ctx, ETH_HLEN, &v6, sizeof(v6));
 	}
+
 	v4.tot_len = bpf_htons(sizeof(v4) + payload);
 	v4.frag_off = bpf_htons(IP_DONT_FRAGMENT);
 	v4.saddr = from->word[3];
@@ -120,14 +128,17 @@ __noinline int make_segment(struct context *ctx, struct packet *p, const struct 
 
 	if (!p || !d || !w || !fill_segment(&w->out, p, d))
 		return false;
+
 	transport = ETH_HLEN + (p->family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr));
 	size = ((w->out.size - 1) & (sizeof(w->out.byte) - 1)) + 1;
 	if (!clear_frame(ctx, p->family, transport + size, d->back) ||
 	    put_ip(ctx, p->family, d->back ? &p->destination : &p->source, d->back ? &p->source : &p->destination, size) ||
 	    write_frame(ctx, transport, w->out.byte, size))
 		return false;
+
 	if (d->back)
 		return true;
+
 	p->transport = transport;
 	p->length = transport - ETH_HLEN + size;
 	p->hops = ERROR_HOPS;

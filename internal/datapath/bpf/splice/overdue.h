@@ -54,11 +54,13 @@ static __always_inline void note_overdue(__u32 index, __u64 state, __u32 now)
 
 	if (!x || step_of(x) != STEP_PENDING || is_before(now, x->due))
 		return;
+
 	o = the_overdue();
 	if (!o || o->added - READ(o->taken) >= OVERDUE)
 		return;
 	if (x->tries <= SYN_RETRIES)
 		x->tries++;
+
 	x->due = now + (SYN_TIMEOUT << x->tries);
 	add_overdue(o, index);
 }
@@ -76,6 +78,7 @@ static __always_inline void lend(struct __sk_buff *skb)
 	if (!o || READ(o->added) == READ(o->taken) || has_tag(skb) ||
 	    (skb->protocol != bpf_htons(ETH_P_IP) && skb->protocol != bpf_htons(ETH_P_IPV6)))
 		return;
+
 	tc_index = skb->tc_index;
 	skb->tc_index = LENT;
 	bpf_clone_redirect(skb, LOOPBACK_IFINDEX, BPF_F_INGRESS);
@@ -96,9 +99,11 @@ static __always_inline int use_lent(struct __sk_buff *skb)
 
 	if (!o || !s || taken == READ_ACQUIRE(o->added))
 		return TC_ACT_SHOT;
+
 	s->slot = READ(o->index[taken % OVERDUE]);
 	if (__sync_val_compare_and_swap(&o->taken, taken, taken + 1) != taken)
 		return TC_ACT_SHOT;
+
 	lend(skb);
 	s->packet = (struct packet){ .in = LOOPBACK_IFINDEX, .splice = SPLICE_LENT };
 	skb->tc_index = 0;

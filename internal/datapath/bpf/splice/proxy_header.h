@@ -23,6 +23,7 @@ static __always_inline void put_proxy_header(__be32 *word, const struct packet *
 	word[1] = bpf_htonl(0x000d0a51);
 	word[2] = bpf_htonl(0x5549540a);
 	word[3] = bpf_htonl(PROXY_COMMAND << 24 | kind << 16 | (proxy_header_size(p->family) - PROXY_FIXED));
+
 	if (p->family == FAMILY_V4) {
 		word[4] = p->source.word[3];
 		word[5] = p->destination.word[3];

@@ -16,6 +16,7 @@ static __always_inline int reset_client(struct context *ctx, struct packet *p, s
 	as_client(p, c);
 	if (!make_segment(ctx, p, &d))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+
 	r = resolve_client(ctx, c, now_ms(), &hop);
 	expire(index);
 	return r == HOP_FOUND ? leave(ctx, hop, OUTCOME_ANSWER_RESET) : unresolved(r);
@@ -33,6 +34,7 @@ static __always_inline int wake_client(struct context *ctx, struct packet *p, st
 
 	if (!make_segment(ctx, p, &d))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+
 	r = resolve_client(ctx, c, now_ms(), &hop);
 	return r == HOP_FOUND ? leave(ctx, hop, OUTCOME_ANSWER_SYN_COOKIE) : unresolved(r);
 }
@@ -75,23 +77,27 @@ static __always_inline int prepare_spliced(struct context *ctx, struct packet *p
 		return resend(ctx, p, c, SLOT_INDEX(slot), x, d, k);
 	if (p->splice & SPLICE_COOKIE)
 		forget_syn_ack(p);
+
 	if (next == TO_SERVER && x && step_of(x) == STEP_PENDING && p->event == EVENT_ACK) {
 		if (needs_other_server(c, READ(c->state)))
 			return start_over(ctx, SLOT_INDEX(slot));
 		if (is_translated(READ(c->state)) && READ(c->state) & STATE_FLAG_HELD && READ(k->now) - x->sent < SYN_TIMEOUT)
 			return out_of_turn(); /* the director gets as much time as with a repeated SYN */
 	}
+
 	if (next == TO_SERVER && !(d->flags & DEST_AVAILABLE))
 		return TO_SERVER;
 	if (next == TO_SERVER && (d->flags & DEST_LOCAL || !is_translated(READ(c->state))))
 		return unspliced(ctx, c, x);
 	if (!read_segment(ctx, p, &w->in))
 		return out_of_turn();
+
 	w->first_seq = w->in.tcp.seq;
 	if (next == TO_SERVER && (flags_of(&w->in) & ~TCP_FIN) == TCP_SYN)
 		return syn_on_entry(ctx, p, w, c, slot, x, d, k);
 	if (!x)
 		return next;
+
 	return next == TO_SERVER ? splice_from_client(ctx, p, w, slot, x, READ(k->now)) :
 				   splice_from_server(ctx, p, w, c, SLOT_INDEX(slot), x, d);
 }
@@ -108,16 +114,20 @@ static __always_inline int splice(struct context *ctx, struct scratch *s)
 
 	if (!c || !k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	next = prepare_spliced(ctx, p, c, slot, splice_of(index, READ(c->state)), k);
 	if (next != TO_SERVER && next != TO_CLIENT)
 		return next;
+
 	WRITE(s->outcome, next); /* hides the way here from the verifier */
+
 	/* The connection stays half-open until the server has the header. Only then does sync send it. */
 	x = splice_of(index, READ(c->state));
 	if (x && step_of(x) == STEP_HEADER && p->event == EVENT_ACK && is_half_open(READ(c->state)))
 		p->event = EVENT_SYN;
 	if ((int)READ(s->outcome) == TO_CLIENT)
 		return from_server(ctx, p, c, index, k);
+
 	return from_client(ctx, p, c, index, k);
 }
 
@@ -141,6 +151,7 @@ static __always_inline int splice_error(struct context *ctx, struct scratch *s, 
 	if (!x || ETH_HLEN + p->length < at + sizeof(was) || read_frame(ctx, at, &was, sizeof(was)) ||
 	    read_frame(ctx, p->transport, &e, sizeof(e)))
 		return 0;
+
 	if (!(slot & SLOT_REVERSE))
 		seq = bpf_htonl(bpf_ntohl(was) - x->adjust.seq);
 	else if (step_of(x) == STEP_OPEN || bpf_ntohl(was) != first_seq(x))
@@ -149,8 +160,10 @@ static __always_inline int splice_error(struct context *ctx, struct scratch *s, 
 		return reset_client(ctx, p, c, SLOT_INDEX(slot), x);
 	else
 		seq = bpf_htonl(x->adjust.isn);
+
 	e.check = adjusted(e.check, replaced32(was, seq));
 	if (write_frame(ctx, at, &seq, sizeof(seq)) || write_frame(ctx, p->transport, &e, sizeof(e)))
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	return 0;
 }

@@ -67,6 +67,7 @@ static __always_inline int shift_syn(struct context *ctx, struct packet *p, stru
 
 	if (h->payload || p->flags & PACKET_FIRST_FRAGMENT)
 		return made(ctx, p, &d, TO_SERVER);
+
 	put_number(h, SEQ_AT, d.seq);
 	return edited(ctx, p, w, TO_SERVER);
 }
@@ -111,23 +112,28 @@ static __always_inline int syn_on_entry(struct context *ctx, struct packet *p, s
 		return TO_SERVER; /* FTP data that was expected: see ftp/ftp_data.h */
 	if (!service)
 		return finish(OUTCOME_DROP_CONTENDED, XDP_DROP);
+
 	answers = proxies_syn(service, p);
 	if (!answers && proxied)
 		return start_over(ctx, index);
 	if (!answers && !(service->flags & SERVICE_PROXY_PROTOCOL))
 		return x && step_of(x) != STEP_OPEN ? start_over(ctx, index) : TO_SERVER;
+
 	x = x ?: mark_spliced(c, index, READ(c->state));
 	if (!x)
 		return finish(OUTCOME_DROP_CONTENDED, XDP_DROP);
+
 	if (answers) {
 		x->rival_isn = isn;
 		return answer_syn(ctx, p, &w->in, service->id, &x->rival_cookie);
 	}
+
 	if (step_of(x) == STEP_OPEN || isn != x->adjust.isn) {
 		set_step(x, step_of(x) == STEP_OPEN || step_of(x) == STEP_DOUBT ? STEP_DOUBT : STEP_SHIFTED);
 		x->adjust.isn = isn;
 		x->adjust.header = proxy_header_size(p->family);
 	}
+
 	return shift_syn(ctx, p, w, x);
 }
 
@@ -173,13 +179,16 @@ static __always_inline int before_header(struct context *ctx, struct packet *p, 
 		return edited(ctx, p, w, TO_SERVER);
 	if (!(flags_of(h) & TCP_ACK))
 		return out_of_turn();
+
 	x->acked = number_at(h, ACK_AT);
 	x->adjust.window = bpf_ntohs(h->tcp.window);
 	WRITE(x->credit, 1);
+
 	if (flags_of(h) == TCP_ACK && !h->payload)
 		return send_ack(ctx, p, x, h->stamps, tsval_of(h), tsecr_of(h));
 	if (is_before(number_at(h, SEQ_AT), x->adjust.isn + 1))
 		return out_of_turn();
+
 	note_ahead(ctx, h, x);
 	return edited(ctx, p, w, TO_SERVER);
 }
@@ -193,6 +202,7 @@ static __always_inline int splice_from_client(struct context *ctx, struct packet
 
 	if (answers_rival(h, x))
 		return start_over(ctx, index);
+
 	if (step == STEP_PENDING) {
 		if ((flags_of(h) & ~TCP_FIN) != TCP_ACK || number_at(h, ACK_AT) != x->adjust.cookie + 1 ||
 		    now - x->sent < SYN_INTERVAL)
@@ -201,11 +211,14 @@ static __always_inline int splice_from_client(struct context *ctx, struct packet
 		x->adjust.window = bpf_ntohs(h->tcp.window);
 		return send_syn(ctx, p, x, now);
 	}
+
 	if (flags_of(h) & TCP_SYN || (step == STEP_SHIFTED && !(flags_of(h) & TCP_RST)))
 		return out_of_turn();
+
 	mtu = server_mtu(ctx, p, x);
 	if (mtu && !may_cut(ctx, p))
 		return answer(ctx, p, &p->destination, ANSWER_TOO_BIG, mtu);
+
 	adjust_from_client(h, &x->adjust);
 	return step == STEP_HEADER ? before_header(ctx, p, w, x) : edited(ctx, p, w, TO_SERVER);
 }

@@ -14,10 +14,12 @@ static __always_inline void join_sides(struct splice *x, const struct segment *h
 	a->seq = a->cookie - number_at(h, SEQ_AT);
 	a->stamp = h->stamps ? a->stamp - tsval_of(h) : 0;
 	a->mss = h->offer.mss;
+
 	if (client != NO_SCALE) {
 		a->client_shift = server == NO_SCALE ? client : 0;
 		a->server_shift = (server == NO_SCALE ? 0 : server) - OUR_SCALE;
 	}
+
 	a->window = rescale(a->window, a->client_shift);
 }
 
@@ -50,6 +52,7 @@ static __always_inline int complete(struct context *ctx, struct packet *p, const
 {
 	x->acked = number_at(h, SEQ_AT) + 1;
 	WRITE(x->credit, 0);
+
 	/* One CPU joins, if two have a copy of the SYN-ACK. */
 	if (__sync_val_compare_and_swap(&x->step, STEP_PENDING, STEP_SHIFTED) == STEP_PENDING) {
 		learn(READ(d->service), x, h);
@@ -59,6 +62,7 @@ static __always_inline int complete(struct context *ctx, struct packet *p, const
 		else
 			establish(c, index, x);
 	}
+
 	open_window(ctx, p, h);
 	as_client(p, c);
 	return send_ack(ctx, p, x, h->stamps, tsecr_of(h), tsval_of(h));
@@ -95,14 +99,17 @@ static __always_inline int syn_ack(struct context *ctx, struct packet *p, struct
 		return TO_CLIENT;
 	if (!acks_syn(h, x) || (step == STEP_OPEN && x->adjust.header))
 		return out_of_turn();
+
 	if (!(x->adjust.flags & ADJUST_PROXIED)) {
 		WRITE(x->ahead, 0);
 		set_step(x, STEP_HEADER);
 		add_at(h, ACK_AT, x->adjust.header);
 		return edited(ctx, p, w, TO_CLIENT);
 	}
+
 	if (step != STEP_PENDING && number_at(h, SEQ_AT) + x->adjust.seq != x->adjust.cookie)
 		return out_of_turn(); /* a second answer to our SYN, with another number */
+
 	return complete(ctx, p, h, c, index, x, d);
 }
 
@@ -119,8 +126,10 @@ static __always_inline int while_pending(struct context *ctx, struct packet *p, 
 		put_number(h, ACK_AT, x->adjust.isn + 1);
 		return edited(ctx, p, w, TO_CLIENT);
 	}
+
 	if (flags_of(h) & TCP_RST || !(flags_of(h) & TCP_ACK))
 		return out_of_turn();
+
 	as_client(p, c);
 	return made(ctx, p, &reset, TO_SERVER);
 }
@@ -162,6 +171,7 @@ static __always_inline int splice_from_server(struct context *ctx, struct packet
 		return reset_before_header(ctx, p, c, x, ahead);
 	if (step == STEP_HEADER && (flags & ~TCP_FIN) == TCP_ACK && !is_before(number_at(h, ACK_AT), x->adjust.isn + 1))
 		settle(c, index, x);
+
 	if (step != STEP_OPEN && lacks_header) {
 		/* Each packet of the client allows one answer, so that we and the server can't answer each other forever. */
 		if (step == STEP_HEADER && flags == TCP_ACK && !h->payload && READ(x->credit)) {
@@ -171,6 +181,7 @@ static __always_inline int splice_from_server(struct context *ctx, struct packet
 		}
 		put_number(h, ACK_AT, x->adjust.isn + 1);
 	}
+
 	adjust_from_server(h, &x->adjust);
 	return edited(ctx, p, w, TO_CLIENT);
 }

@@ -109,10 +109,12 @@ static __always_inline __u64 begin_splice(const struct packet *p, const struct c
 
 	if (!splicing || !(p->splice & SPLICE_OPENS))
 		return 0;
+
 	w = splice_work();
 	x = splice_at(index);
 	if (!w || !x)
 		return 0;
+
 	*x = w->opening;
 	x->generation = STATE_GENERATION(READ(c->state));
 	return STATE_FLAG_SPLICED;

@@ -74,9 +74,11 @@ __noinline int keep_syn_ack(struct context *ctx, const struct packet *p, const s
 		return false;
 	if (READ(o->greeted) != now)
 		WRITE(o->greeted, now);
+
 	a = swap_row(p, syn_ack_tag(p), ROW_FILLING) ?: swap_row(p, 0, ROW_FILLING);
 	if (!a)
 		return false;
+
 	a->due = now + SYN_TIMEOUT;
 	a->in = p->in;
 	a->cport = p->sport;
@@ -108,12 +110,14 @@ static long list_syn_ack(__u32 step, __u32 *now)
 
 	if (!o || o->added - READ(o->taken) >= OVERDUE / 2)
 		return 1;
+
 	row = o->next_row++ % SYN_ACKS;
 	a = syn_ack_at(row);
 	if (!a || !(READ_ACQUIRE(a->tag) & 1) || is_before(*now, a->due))
 		return 0;
 	if (a->tries <= SYN_ACK_RETRIES)
 		a->tries++;
+
 	a->due = *now + (SYN_TIMEOUT << a->tries);
 	add_overdue(o, row | OVERDUE_SYN_ACK);
 	return 0;
@@ -156,6 +160,7 @@ __noinline int repeat_syn_ack(struct context *ctx, struct packet *p, __u32 row)
 
 	if (!p || !a || !k)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	p->source = a->client;
 	p->destination = a->vip;
 	p->sport = a->cport;
@@ -167,18 +172,23 @@ __noinline int repeat_syn_ack(struct context *ctx, struct packet *p, __u32 row)
 	last = a->tries > SYN_ACK_RETRIES;
 	__builtin_memcpy(macs, a->macs, sizeof(macs));
 	hash_packet(p);
+
 	if (__sync_fetch_and_add(&a->tag, 0) != syn_ack_tag(p))
 		return finish(OUTCOME_DROP_HANDSHAKE, XDP_DROP); /* the client has answered meanwhile */
+
 	if (is_standby(&a->vip, k) || has_its_entry(p, d.ack - 1)) { /* Linux 6.1 takes no key from p */
 		forget_syn_ack(p);
 		return finish(OUTCOME_DROP_HANDSHAKE, XDP_DROP);
 	}
+
 	if (last) {
 		forget_syn_ack(p);
 		d = (struct draft){ .flags = TCP_RST | TCP_ACK, .seq = d.seq + 1, .ack = d.ack, .back = true };
 	}
+
 	if (!make_segment(ctx, p, &d) || write_frame(ctx, 0, macs, sizeof(macs)))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+
 	return finish(last ? OUTCOME_ANSWER_RESET : OUTCOME_ANSWER_SYN_ACK_AGAIN, bpf_redirect(in, 0));
 }
 

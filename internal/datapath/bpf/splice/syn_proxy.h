@@ -46,7 +46,9 @@ __noinline int learn(__u32 service, const struct splice *x, const struct segment
 
 	if (!l || !x || !h)
 		return 0;
+
 	asked = decode_offer(x->adjust.cookie);
+
 	/* Some servers repeat a smaller MSS of the client, and one client's narrow path must not slow down all. */
 	if (h->offer.mss != asked.mss)
 		is.mss = h->offer.mss > DEFAULT_MSS6 ? h->offer.mss : DEFAULT_MSS6;
@@ -54,6 +56,7 @@ __noinline int learn(__u32 service, const struct splice *x, const struct segment
 		is.lacks |= LACKS_SACK;
 	if (x->adjust.flags & ADJUST_STAMPS && !h->stamps)
 		is.lacks |= LACKS_STAMPS;
+
 	if (l->noted && is.noted - l->noted < LESSON_TIME) {
 		if (l->mss && (!is.mss || l->mss < is.mss))
 			is.mss = l->mss;
@@ -61,6 +64,7 @@ __noinline int learn(__u32 service, const struct splice *x, const struct segment
 		if (is.mss == l->mss && is.lacks == l->lacks)
 			return 0;
 	}
+
 	*l = is;
 	return 0;
 }
@@ -92,21 +96,27 @@ static __always_inline int answer_syn(struct context *ctx, struct packet *p, con
 
 	if (!l)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	d.offer.sack &= !(l->lacks & LACKS_SACK);
 	made = make_cookie(p, number_at(h, SEQ_AT), encode_offer(d.offer, p->family));
 	if (made < 0)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	*cookie = d.seq = made;
 	d.offer.mss = our_mss(ctx, p, decode_offer(made).mss, l->mss);
+
 	if (d.offer.scale != NO_SCALE)
 		d.offer.scale = OUR_SCALE;
+
 	d.stamps = h->stamps && !(l->lacks & LACKS_STAMPS);
 	d.tsval = mix(mix(hash_seed, p->hash), 0) >> 32 | 1;
 	d.tsecr = tsval_of(h);
+
 	if (!make_segment(ctx, p, &d))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
 	if (!keep_syn_ack(ctx, p, &d))
 		finish(OUTCOME_ANSWER_COOKIE_ALONE, XDP_DROP); /* only counts */
+
 	return answer_by(ctx, p->in, OUTCOME_ANSWER_SYN_COOKIE);
 }
 
@@ -130,6 +140,7 @@ static __always_inline bool returns_cookie(const struct packet *p, const struct 
 
 	if (!is_cookie(p, isn, cookie) && (h->payload || !is_cookie(p, ++isn, cookie)))
 		return false;
+
 	x->adjust.isn = isn;
 	x->adjust.cookie = cookie;
 	x->adjust.flags = ADJUST_PROXIED | (h->stamps ? ADJUST_STAMPS : 0);
@@ -163,21 +174,26 @@ static __always_inline int greet(struct context *ctx, struct scratch *s, const s
 		forget_syn_ack(p);
 	if (!w || p->flags & (PACKET_QUOTED | PACKET_RST) || !read_segment(ctx, p, &w->in))
 		return no_connection(ctx, s, k);
+
 	if (flags_of(&w->in) == TCP_SYN && proxies_syn(&s->service, p)) {
 		if (p->flags & PACKET_REUSES)
 			end_reused(p);
 		return answer_syn(ctx, p, &w->in, s->service.id, &cookie);
 	}
+
 	w->opening = (struct splice){ .step = STEP_SHIFTED, .adjust.isn = number_at(&w->in, SEQ_AT) };
 	if (s->service.flags & SERVICE_PROXY_PROTOCOL)
 		w->opening.adjust.header = proxy_header_size(p->family);
+
 	if (flags_of(&w->in) == TCP_SYN) {
 		p->splice = w->opening.adjust.header ? SPLICE_OPENS : 0;
 		return 0;
 	}
+
 	if (!(s->service.flags & SERVICE_SYN_PROXY) || (flags_of(&w->in) & ~TCP_FIN) != TCP_ACK ||
 	    !returns_cookie(p, &w->in, &w->opening, READ(k->now)))
 		return no_connection(ctx, s, k);
+
 	p->splice = SPLICE_OPENS | SPLICE_COOKIE;
 	p->event = EVENT_SYN;
 	p->flags |= PACKET_SYN;

@@ -51,11 +51,13 @@ __noinline int weigh_victim(struct set_walk *w, __u32 index)
 
 	if (!time)
 		return 0;
+
 	w->candidates++;
 	if (time > w->overdue) {
 		w->overdue = time;
 		w->index = index;
 	}
+
 	return 0;
 }
 
@@ -78,15 +80,18 @@ __noinline int evict(__u32 index, __u32 now)
 
 	if (!c || !own)
 		return 0;
+
 	state = READ_ACQUIRE(c->state);
 	if (!overdue(c, state, now) || tag_of(index) == TAG_INHERITED || !end_entry(index, state, freed(state)))
 		return 0;
+
 	__sync_fetch_and_add(&own->evicted, 1);
 	if (!overdue(c, state, now)) {
 		/* A packet pinned and unpinned it just before our swap, and may still read it. It has to rest. */
 		WRITE(c->state, with_life(state, LIFE_DEAD));
 		return 0;
 	}
+
 	vacate(c, index, TAG_TAKEN);
 	return 1;
 }
@@ -101,12 +106,15 @@ __noinline __u32 take_closed(__u32 home, __u32 now)
 
 	if (!r)
 		return 0;
+
 	if (READ(r->barren) == now)
 		weigh_next(0, &w);
 	else
 		bpf_loop(VICTIM_SEARCH, weigh_next, &w, 0);
+
 	if (!w.index && READ(r->barren) != now)
 		WRITE(r->barren, now);
+
 	return w.index && evict(w.index, now) ? w.index : 0;
 }
 
@@ -131,10 +139,12 @@ static __always_inline __u32 take_entry(__u64 hash, __u32 now, bool on_credit)
 
 	if (!index)
 		return take_closed(home, now) ?: take_closed(home, now); /* two CPUs may have chosen the same */
+
 	if (on_credit)
 		spend_credit(true, false);
 	else if ((pl = the_pool()))
 		__sync_fetch_and_add(&pl->live, 1);
+
 	return index;
 }
 
@@ -180,9 +190,11 @@ __noinline int end_half_open(__u64 hash, __u32 now)
 
 		oldest = entry > oldest ? entry : oldest;
 	}
+
 	c = conn_at(oldest);
 	if (!c)
 		return 0;
+
 	state = READ_ACQUIRE(c->state);
 	return is_expendable(c, state) && expire_if(oldest, state);
 }

@@ -22,6 +22,7 @@ static __always_inline __u64 hash_tuple(const union addr *source, const union ad
 		hash = mix(hash, destination->half[0]);
 		hash = mix(hash, destination->half[1]);
 	}
+
 	hash = mix(hash, (__u64)kind << 32 | ports);
 	return mix(hash, 0); /* without this round, buckets fill up ten times as often as by chance */
 }
@@ -67,6 +68,7 @@ __noinline int publish(__u64 hash, __u64 word)
 			if (!READ(b->slot[i]) && !__sync_val_compare_and_swap(&b->slot[i], 0, word))
 				return neighbour * BUCKET_SLOTS + i;
 	}
+
 	return -1;
 }
 
@@ -99,5 +101,6 @@ __noinline int retract(__u64 hash, __u64 word)
 			    __sync_val_compare_and_swap(&b->slot[i], word, 0) == word)
 				return 0;
 	}
+
 	return 0;
 }

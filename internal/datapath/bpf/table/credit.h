@@ -38,6 +38,7 @@ static __always_inline void buy_credit(struct credit *own, bool live, bool half_
 		__sync_fetch_and_add(&pl->live, credit_batch);
 		own->live = credit_batch;
 	}
+
 	if (pl && half_open && !own->half_open) {
 		__sync_fetch_and_add(&pl->half_open, credit_batch);
 		own->half_open = credit_batch;
@@ -65,9 +66,11 @@ static __always_inline void return_credit(void)
 
 	if (!own || ++own->half_open <= 2 * (credit_batch - 1))
 		return;
+
 	pl = the_pool();
 	if (!pl)
 		return;
+
 	__sync_fetch_and_add(&pl->half_open, -credit_batch);
 	own->half_open -= credit_batch;
 }

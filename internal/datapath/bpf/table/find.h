@@ -45,12 +45,14 @@ __noinline int belongs(const struct packet *p, __u32 slot)
 
 	if (!c || !p)
 		return 0;
+
 	state = READ_ACQUIRE(c->state);
 	if (!in_use(state))
 		return 0;
 	if (is_fullnat(state) && slot & SLOT_REVERSE ? !is_bound_reply(c, SLOT_INDEX(slot), state, p) :
 						       !matches(c, state, p, slot & SLOT_REVERSE))
 		return 0;
+
 	return !is_closed(state) || pin(SLOT_INDEX(slot), state);
 }
 
@@ -59,6 +61,7 @@ __noinline __u32 search_buckets(const struct packet *p)
 {
 	if (!p)
 		return 0; /* never true, but the verifier can't know */
+
 	for (__u32 neighbour = 0; neighbour < 2; neighbour++) {
 		struct bucket *b = bucket_at(p->hash, neighbour);
 		__u64 signature = p->hash >> 32;
@@ -72,6 +75,7 @@ __noinline __u32 search_buckets(const struct packet *p)
 				return word;
 		}
 	}
+
 	return 0;
 }
 
@@ -95,12 +99,15 @@ __noinline __u32 search(const struct packet *p)
 
 	if (!p)
 		return 0;
+
 	slot = tagged(source_hash(p), &word);
 	if (slot && belongs(p, slot))
 		return slot;
+
 	slot = tagged_reply(p);
 	if (slot)
 		return slot;
+
 	return SPILLS(word) ? search_buckets(p) : 0;
 }
 

@@ -91,8 +91,10 @@ static long migrate_next(__u32 step, void *unused)
 		count_migrated();
 		return 0;
 	}
+
 	if (!r || r->inherited || !r->unsettled)
 		return 1;
+
 	count_spill(first_entry(--r->unsettled), -1);
 	return 0;
 }

@@ -27,11 +27,13 @@ __noinline int loses_to(const struct packet *p, __u32 rival, int rival_ranks_fir
 
 	if (!c || !p)
 		return 0;
+
 	state = READ_ACQUIRE(c->state);
 	if (!in_use(state) || !is_forward(c, p))
 		return 0;
 	if (STATE_LIFE(state) == LIFE_LIVE || rival_ranks_first)
 		return 1;
+
 	return STATE_LIFE(__sync_val_compare_and_swap(&c->state, state, with_life(state, LIFE_DEAD))) == LIFE_LIVE;
 }
 
@@ -43,9 +45,11 @@ __noinline int has_lost(const struct packet *p, __u32 index, int position)
 
 	if (!p)
 		return 1; /* never true, but the verifier can't know */
+
 	rival = tagged(source_hash(p), &word);
 	if (rival && rival != index && loses_to(p, rival, true))
 		return 1;
+
 	for (__u32 neighbour = 0; neighbour < 2; neighbour++) {
 		struct bucket *b = bucket_at(p->hash, neighbour);
 
@@ -59,6 +63,7 @@ __noinline int has_lost(const struct packet *p, __u32 index, int position)
 				return 1;
 		}
 	}
+
 	return 0;
 }
 
@@ -89,6 +94,7 @@ __noinline int supersede(__u32 index)
 
 	if (!d)
 		return 0;
+
 	reply.source = d->addr;
 	reply.destination = c->client;
 	reply.sport = server_port(c, d, READ(c->state));
@@ -99,11 +105,13 @@ __noinline int supersede(__u32 index)
 	slot = tagged_reply(&reply);
 	if (!slot || SLOT_INDEX(slot) == index)
 		slot = search_buckets(&reply);
+
 	older = conn_at(SLOT_INDEX(slot));
 	if (!older || !(slot & SLOT_REVERSE) || READ(c->state) & STATE_FLAG_SUPERSEDED)
 		return 0;
 	if (STATE_LIFE(READ(older->state)) == LIFE_LIVE) /* a NEW one has yet to swap its word */
 		__sync_fetch_and_or(&older->state, STATE_FLAG_SUPERSEDED);
+
 	return retract(reply.hash, slot_word(reply.hash, slot));
 }
 
@@ -116,16 +124,20 @@ __noinline int publish_reverse(__u32 index, __u64 state)
 
 	if (!d)
 		return 0;
+
 	hash = hash_reverse(c, d, state);
 	word = slot_word(hash, index | SLOT_REVERSE);
 	spill_replies(c, d, state);
+
 	if (publish(hash, word) < 0)
 		return 0;
+
 	/* If the connection ended before this slot existed, nothing else will clear the slot. */
 	if (STATE_LIFE(READ(c->state)) != LIFE_LIVE) {
 		retract(hash, word);
 		return 0;
 	}
+
 	return 1;
 }
 
@@ -147,21 +159,26 @@ __noinline int insert_among_others(const struct packet *p, __u32 index, __u64 st
 
 	if (!c || !p)
 		return INSERT_NO_SLOT;
+
 	if (!has_tag && (position = spill(p, index)) < 0) {
 		WRITE(c->state, with_life(state, LIFE_DEAD));
 		return INSERT_NO_SLOT;
 	}
+
 	if (has_lost(p, index, position) || !confirm(c, state, c->dest)) {
 		unpublish(index, p->hash);
 		/* If a rival has killed it, the sweep may have it already. */
 		__sync_val_compare_and_swap(&c->state, state, with_life(state, LIFE_DEAD));
 		return INSERTED_BY_RIVAL;
 	}
+
 	if (!has_replies(c, state))
 		return INSERTED;
+
 	supersede(index);
 	if (has_tag || publish_reverse(index, state))
 		return INSERTED;
+
 	expire(index);
 	return INSERT_NO_REPLY_SLOT;
 }
@@ -214,6 +231,7 @@ static __always_inline bool insert_alone(__u64 hash, struct conn *c, __u32 index
 		unclaim(c, index, state);
 		return false;
 	}
+
 	spend_credit(true, true);
 	WRITE(c->state, with_life(state, LIFE_LIVE)); /* needs no swap: a tag ranks first, so no rival kills the entry */
 	return true;

@@ -181,10 +181,12 @@ static __always_inline struct conn *likely_conn(__u64 hash, __be16 port, __u32 *
 	c = conn_at(*index);
 	if (!c)
 		return NULL;
+
 	if (unlikely(READ(k->cold_table)))
 		(void)READ(c->cport);
 	else if (likely(READ(c->cport) == port))
 		return c;
+
 	*index = tagged(hash, &word);
 	return *index ? conn_at(*index) : NULL;
 }

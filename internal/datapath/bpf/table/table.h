@@ -28,9 +28,11 @@ static __always_inline void count_end(const struct conn *c, __u32 index, __u32 s
 		count_persistent(slot, -1);
 		return;
 	}
+
 	count_conns(slot, state & STATE_FLAG_INACTIVE ? -CONNS_INACTIVE : -CONNS_ACTIVE);
 	if (!(state & STATE_FLAG_CONTROLLED))
 		return;
+
 	t = controller_of(index);
 	if (t)
 		__sync_fetch_and_add(&t->hop, -CONTROLLED_ONE - (state & STATE_FLAG_INACTIVE ? 0 : CONTROLLED_ACTIVE));
@@ -47,14 +49,17 @@ __noinline int end_entry(__u32 index, __u64 state, __u64 ended)
 
 	if (!c || STATE_LIFE(state) != LIFE_LIVE)
 		return 0;
+
 	/* Read these before the swap: if we are preempted after it, the entry may be reused. */
 	tag = tag_of(index);
 	slot = READ(c->dest);
 	d = dest_at(slot);
 	forward = hash_forward(c);
 	reverse = !d ? 0 : is_fullnat(state) ? hash_binding(c, index, d, state) : hash_reverse(c, d, state);
+
 	if (__sync_val_compare_and_swap(&c->state, state, ended) != state)
 		return 0;
+
 	if (tag >= TAG_CLIENT) {
 		retract_tag(index, tag);
 	} else {
@@ -62,8 +67,10 @@ __noinline int end_entry(__u32 index, __u64 state, __u64 ended)
 		if (STATE_FORWARD(state) == FORWARD_MASQ)
 			retract(reverse, slot_word(reverse, index | SLOT_REVERSE));
 	}
+
 	if (is_fullnat(state))
 		retract(reverse, slot_word(reverse, index | SLOT_REVERSE));
+
 	count_half_open(state, 0);
 	count_end(c, index, slot, state);
 	return 1;

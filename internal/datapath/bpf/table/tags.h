@@ -28,10 +28,12 @@ static __always_inline __u32 claim(__u32 wanted)
 
 	if (!set)
 		return 0;
+
 	word = READ(*set);
 	index = free_near(wanted, word);
 	if (!index || __sync_val_compare_and_swap(set, word, word | (__u64)TAG_TAKEN << tag_shift(index)) != word)
 		return 0;
+
 	mark_used(number / ROW_SETS);
 	return index;
 }
@@ -62,9 +64,11 @@ static __always_inline __u64 publish_tag(__u64 hash, __u32 index, bool alone)
 
 	if (!set || set_number(index) != number)
 		return 0;
+
 	word = READ(*set);
 	if (tag_in(word, index) != TAG_TAKEN || with_tag(number, word, tag) || (alone && SPILLS(word)))
 		return 0;
+
 	next = word + ((tag - TAG_TAKEN) << tag_shift(index));
 	return __sync_val_compare_and_swap(set, word, next) == word ? next : 0;
 }

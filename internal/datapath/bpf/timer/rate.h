@@ -26,10 +26,12 @@ __noinline int add_cpu(struct stats *to, __u32 slot, __u32 cpu)
 
 	if (!s || !to)
 		return 0;
+
 	if (l) {
 		to->in_packets += l->packets[LANE_ROUTE] + l->packets[LANE_MASQ] + l->packets[LANE_IPIP];
 		to->in_bytes += l->bytes;
 	}
+
 	to->conns += s->conns;
 	to->in_packets += s->in_packets;
 	to->out_packets += s->out_packets;
@@ -55,13 +57,16 @@ __noinline int estimate(__u32 slot, __u32 now)
 
 	if (!r)
 		return 0;
+
 	elapsed = now - r->stamp;
 	if (elapsed < RATE_INTERVAL)
 		return 0;
+
 	for (__u32 cpu = 0; cpu < MAX_CPUS; cpu++) {
 		if (!add_cpu(&total, slot, cpu))
 			break;
 	}
+
 	/* The first sample, or one after a long pause, only sets the baseline. */
 	if (r->stamp && elapsed < 16 * RATE_INTERVAL) {
 		r->average.conns = update_average(r->average.conns, total.conns - r->last.conns, elapsed);
@@ -74,6 +79,7 @@ __noinline int estimate(__u32 slot, __u32 now)
 		r->average.out_bytes =
 			update_average(r->average.out_bytes, total.out_bytes - r->last.out_bytes, elapsed);
 	}
+
 	r->last = total;
 	r->stamp = now ?: 1;
 	return 0;
@@ -86,6 +92,7 @@ static __always_inline void estimate_some(struct sweep *k, struct control *c, __
 
 	if (!tuned(c, TUNE_RUN_ESTIMATION))
 		return;
+
 	for (__u32 i = 0; i < RATE_SLOTS; i++) {
 		if (++slot > READ(c->last_dest)) {
 			slot = 0;
@@ -93,5 +100,6 @@ static __always_inline void estimate_some(struct sweep *k, struct control *c, __
 		}
 		estimate(slot, now);
 	}
+
 	k->rate_cursor = slot;
 }

@@ -57,10 +57,12 @@ __noinline int keep_ftp_control(__u32 index)
 
 	if (!data || !c)
 		return 0;
+
 	state = READ_ACQUIRE(c->state);
 	if (STATE_LIFE(state) == LIFE_LIVE && (state & STATE_MASK) == TCP_ESTABLISHED && is_ftp_control(c, state) &&
 	    c->dest == data->dest && same_addr(&c->client, &data->client) && (__s32)(READ(data->seen) - READ(c->seen)) > 0)
 		WRITE(c->seen, READ(data->seen));
+
 	return 0;
 }
 
@@ -81,6 +83,7 @@ __noinline int sweep_entry(__u32 index, __u64 tag, __u32 now, __u32 turn, __u32 
 
 	if (!c)
 		return 0;
+
 	state = READ_ACQUIRE(c->state);
 	switch (STATE_LIFE(state)) {
 	case LIFE_LIVE:
@@ -105,6 +108,7 @@ __noinline int sweep_entry(__u32 index, __u64 tag, __u32 now, __u32 turn, __u32 
 			release(c, index, state);
 		break;
 	}
+
 	return 0;
 }
 
@@ -130,12 +134,14 @@ __noinline int sweep_set(struct slice *s, __u32 number)
 
 	if (!s || !tags)
 		return 0;
+
 	for (__u32 i = 0; i < SET_ENTRIES; i++, tags >>= TAG_BITS) {
 		if ((tags & TAG_MASK) == TAG_FREE)
 			continue;
 		s->entries++;
 		s->ended += sweep_entry(first_entry(number) + i, tags & TAG_MASK, s->now, s->turn, s->nodest) & 1;
 	}
+
 	return 1;
 }
 
@@ -159,21 +165,27 @@ __noinline int sweep_step(struct slice *s)
 
 	if (!used)
 		return 0;
+
 	ahead = READ(*used) >> s->row % 64;
 	if (!ahead) {
 		s->row = (s->row | 63) + 1;
 		return 0;
 	}
+
 	below = (ahead - 1) & ~ahead;
 	MERGE(below); /* or the compiler counts trailing zeros, with a table */
 	row = s->row + __builtin_popcountll(below);
 	s->row = row + 1;
+
 	if (sweep_row(s, row))
 		return 0;
+
 	before = __sync_fetch_and_and(used, ~(1ull << row % 64));
 	MERGE(before); /* a full barrier */
+
 	if (sweep_row(s, row))
 		mark_used(row);
+
 	return 0;
 }
 
@@ -192,18 +204,23 @@ static __always_inline __u32 sweep_slice(struct sweep *k, struct control *c, __u
 
 	if (!pl)
 		return TICK_LONGEST;
+
 	bpf_loop(SLICE_STEPS, sweep_next, &s, 0);
 	k->cursor = s.row;
+
 	if (s.row >= row_count()) {
 		k->cursor = 0;
 		k->passes++;
 		k->most = 0;
 	}
+
 	if (READ(pl->live) > k->most)
 		k->most = READ(pl->live);
+
 	WRITE(c->cold_table, k->most > WARM_ENTRIES);
 	if (migrate_slice() || s.ended >= SLICE_ENDED)
 		return 1;
+
 	wait = PASS / (k->most / SLICE + 1);
 	return wait > TICK_LONGEST ? TICK_LONGEST : wait ?: 1;
 }
@@ -225,21 +242,26 @@ static __always_inline __u32 tick(__u32 now)
 		return TICK_LONGEST;
 	if (now / TALLY_INTERVAL != READ(c->now) / TALLY_INTERVAL)
 		bpf_loop(cpu_count, close_next_tallies, NULL, 0);
+
 	WRITE(c->now, now);
 	WRITE(c->second, bpf_ktime_get_ns() / NS_PER_SECOND);
+
 	if (READ(c->overflow) && now - READ(c->overflow) > OVERFLOW_TIME)
 		WRITE(c->overflow, 0);
 	if (READ(c->await) && (__s32)(now - READ(c->await)) >= 0)
 		WRITE(c->await, 0);
+
 	k->ticks++;
 	estimate_some(k, c, now);
 	update_pauses(now);
 	check_handshakes(now);
 	list_syn_acks(now);
+
 	if (now - k->judged >= DEFENCE_INTERVAL) {
 		update_defences(c);
 		k->judged = now;
 	}
+
 	return sweep_slice(k, c, now);
 }
 

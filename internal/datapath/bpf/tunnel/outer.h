@@ -66,8 +66,10 @@ static __always_inline bool read_inner_header(struct context *ctx, const struct 
 		sum = sum_packet(ctx, s);
 	if (sum < 0)
 		return false;
+
 	in->sum = sum;
 	in->length = s->packet.length;
+
 	if (s->packet.family == FAMILY_V4) {
 		struct iphdr *ip = data + ETH_HLEN;
 
@@ -87,9 +89,11 @@ static __always_inline bool read_inner_header(struct context *ctx, const struct 
 		in->hops = ip->hop_limit;
 		in->dont_fragment = false;
 	}
+
 	/* The tunnel starts without congestion experienced (RFC 3168, Section 9.1.1: full functionality). */
 	if ((in->class & ECN_MASK) == ECN_CE)
 		in->class = (in->class & ~ECN_MASK) | ECN_ECT0;
+
 	return true;
 }
 
@@ -119,11 +123,13 @@ static __always_inline bool put_outer4(struct context *ctx, const struct dest *d
 	struct ethhdr *eth = data;
 	struct iphdr *ip = (void *)(eth + 1);
 	__be32 *word = (void *)ip;
+
 	/* A packet that may be fragmented needs an identification (RFC 6864, Section 4). */
 	__u32 id = in->dont_fragment ? 0 : bpf_get_prandom_u32() << 16;
 
 	if ((void *)(ip + 1) > (void *)(long)ctx->data_end)
 		return false;
+
 	eth->h_proto = bpf_htons(ETH_P_IP);
 	word[0] = bpf_htonl(0x45000000 | (__u32)in->class << 16 | length_field(in->length + in->size));
 	word[1] = bpf_htonl(id | (in->dont_fragment ? IP_DONT_FRAGMENT : 0));
@@ -150,6 +156,7 @@ static __always_inline bool put_outer6(struct context *ctx, const struct dest *d
 
 	if ((void *)(ip + 1) > (void *)(long)ctx->data_end)
 		return false;
+
 	eth->h_proto = bpf_htons(ETH_P_IPV6);
 	word[0] = bpf_htonl(0x60000000 | (__u32)in->class << 20);
 	word[1] = bpf_htonl(length_field(in->length + in->size - sizeof(*ip)) << 16 |
@@ -194,11 +201,13 @@ static __always_inline bool put_gre(struct context *ctx, __be32 *gre, const stru
 
 	if ((void *)(gre + 1) > (void *)(long)ctx->data_end)
 		return false;
+
 	gre[0] = bpf_htonl(ether_type);
 	if (!in->sum)
 		return true;
 	if ((void *)(gre + 2) > (void *)(long)ctx->data_end)
 		return false;
+
 	gre[0] = bpf_htonl(GRE_FLAG_CHECKSUM | ether_type);
 	gre[1] = (__u16)fold(gre[0] + in->sum); /* and two bytes of zero */
 	return true;
@@ -214,8 +223,10 @@ static __always_inline bool encapsulate(struct context *ctx, const struct dest *
 
 	if (v4 ? !put_outer4(ctx, d, tunnel, in, &pseudo) : !put_outer6(ctx, d, tunnel, in, &pseudo))
 		return false;
+
 	shim = (void *)(long)ctx->data + ETH_HLEN;
 	shim += v4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
+
 	switch (TUNNEL_TYPE(tunnel)) {
 	case TUNNEL_GUE:
 		return put_gue(ctx, shim, tunnel, hash, in, pseudo);

@@ -26,8 +26,10 @@ static __noinline void refresh_path(struct dest *d, __u32 now)
 		mtu = READ(path->mtu);
 	else if (READ(path->mtu))
 		WRITE(path->mtu, 0);
+
 	if (READ(d->path_mtu) != mtu)
 		WRITE(d->path_mtu, mtu);
+
 	WRITE(d->path_looked, now ?: 1);
 }
 

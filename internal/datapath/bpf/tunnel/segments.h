@@ -49,6 +49,7 @@ static __always_inline int begin_detour(struct context *ctx, const struct scratc
 
 	if (data + ETH_HLEN > (void *)(long)ctx->data_end)
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
 	put_macs(data, hop, 0);
 	*(struct detour *)(data + ETH_ALEN) = (struct detour){
 		.mark = DETOUR_MARK,
@@ -76,6 +77,7 @@ static __always_inline __s64 sum_segment(struct __sk_buff *skb, __u32 at, __u8 f
 	extensions = sum_extensions(skb, at);
 	if (extensions < 0)
 		return extensions;
+
 	return read_frame(skb, at, &v6, sizeof(v6)) ?: sum_whole6(&v6) + extensions;
 }
 
@@ -132,13 +134,16 @@ static __always_inline int end_detour(struct __sk_buff *skb)
 
 	if (data + ETH_HLEN > (void *)(long)skb->data_end)
 		return XDP_PASS;
+
 	note = *(struct detour *)(data + ETH_ALEN);
 	d = note.mark == DETOUR_MARK ? device_at(note.high_row << 8 | note.row) : NULL;
 	if (!d)
 		return XDP_PASS;
+
 	verdict = transmit(skb, macs, d, mac_word(data), 0);
 	if (sum_tunnel(skb, &note) && !bpf_skb_store_bytes(skb, 0, macs, sizeof(macs), 0))
 		return verdict;
+
 	finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	return XDP_DROP;
 }

@@ -21,16 +21,19 @@ __noinline long shorten_error(struct context *ctx, __u32 family, __u32 transport
 
 	if (keep < MIN_ERROR_SIZE)
 		return -1;
+
 	whole = sum_bytes(ctx, length);
 	kept = sum_bytes(ctx, keep);
 	if (whole < 0 || kept < 0 || set_length(ctx, ETH_HLEN + keep))
 		return -1;
+
 	gain = (__u32)kept + (__u64)(__u32)~whole;
 	data = (void *)(long)ctx->data + ETH_HLEN;
 	end = (void *)(long)ctx->data_end;
 	icmp = frame_at(ctx, transport);
 	if ((void *)(icmp + 1) > end)
 		return -1;
+
 	if (family == FAMILY_V4) {
 		struct iphdr *ip = data;
 		__be16 total = bpf_htons(keep);
@@ -48,6 +51,7 @@ __noinline long shorten_error(struct context *ctx, __u32 family, __u32 transport
 		gain += replaced16(ip->payload_len, payload); /* the pseudo-header's length */
 		ip->payload_len = payload;
 	}
+
 	icmp->check = adjusted(icmp->check, gain);
 	return 0;
 }

@@ -19,10 +19,12 @@ static __always_inline __u32 tunnel_mtu(struct dest *d, __u8 family, __u64 hop, 
 		device = device_at(HOP_DEVICE(hop));
 		mtu = device ? READ(device->mtu) : 0;
 	}
+
 	if (!mtu)
 		mtu = LONGEST_PACKET;
 	if (path && path < mtu)
 		mtu = path;
+
 	return mtu > size ? mtu - size : 0;
 }
 
@@ -85,9 +87,11 @@ static __always_inline int send_in_tunnel(struct context *ctx, struct scratch *s
 		return answer(ctx, p, &p->destination, ANSWER_TIME_EXCEEDED, 0);
 	if (!(d->source.half[0] | d->source.half[1]))
 		return finish(OUTCOME_DROP_NO_SOURCE, XDP_DROP);
+
 	r = resolve_dest(ctx, d, now, &hop, &mtu);
 	if (r != HOP_FOUND)
 		return unresolved(r);
+
 	tunnel = READ(d->tunnel);
 	in.size = shim_size(tunnel);
 	in.size += d->rip_family == FAMILY_V4 ? sizeof(struct iphdr) : sizeof(struct ipv6hdr);
@@ -104,5 +108,6 @@ static __always_inline int send_in_tunnel(struct context *ctx, struct scratch *s
 		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
 	if (takes_detour(ctx, s, tunnel, now))
 		return begin_detour(ctx, s, tunnel, hop);
+
 	return send_made(ctx, hop, s->outcome);
 }

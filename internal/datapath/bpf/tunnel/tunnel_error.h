@@ -122,6 +122,7 @@ static __always_inline bool read_tunnel_error(struct context *ctx, __u8 family, 
 		set_v6(&c->server, &ip->daddr);
 		protocol = ip->nexthdr;
 	}
+
 	return is_relayed(c) && read_shim(ctx, c, protocol);
 }
 
@@ -154,9 +155,11 @@ static __always_inline bool read_inner(struct context *ctx, const struct complai
 	} else {
 		return false;
 	}
+
 	if (frame_length(ctx) < at + QUOTED_PORTS ||
 	    read_frame(ctx, at, ports, sizeof(ports)))
 		return false;
+
 	p->sport = ports[0];
 	p->dport = ports[1];
 	p->length = frame_length(ctx) - ETH_HLEN - c->strip;
@@ -176,6 +179,7 @@ static __always_inline void translate_tunnel_error(struct scratch *s, const stru
 	s->type = c->type;
 	s->code = c->code;
 	s->mtu = 0;
+
 	if (is_too_big(c)) {
 		s->answer = ANSWER_TOO_BIG;
 		s->mtu = mtu > overhead ? mtu - overhead : 0;
@@ -206,20 +210,26 @@ static __always_inline int relay_to_sender(struct context *ctx, struct scratch *
 	if (!d || !same_addr(&d->addr, &c->server) ||
 	    STATE_FORWARD(READ(conn->state)) != FORWARD_TUNNEL)
 		return finish(OUTCOME_DROP_TUNNEL_ERROR, XDP_DROP);
+
 	if (is_too_big(c))
 		refresh_path(d, now);
 	else if (holds_tunnel_error(ctx, conn, d, now))
 		return finish(OUTCOME_DROP_REFUSAL, XDP_DROP);
+
 	translate_tunnel_error(s, c, d);
 	if (!within_rate(now))
 		return finish(OUTCOME_DROP_RATE_LIMIT, XDP_DROP);
+
 	found = resolve_client(ctx, conn, now, &hop);
 	if (found != HOP_FOUND)
 		return unresolved(found);
+
 	count_out(d, conn->dest, s->packet.length);
 	s->vip = conn->vaddr;
+
 	if (!make_error(ctx, s, c->strip))
 		return finish(OUTCOME_DROP_RESIZE, XDP_DROP);
+
 	return send_made(ctx, hop, OUTCOME_FORWARD_ICMP);
 }
 
@@ -240,6 +250,7 @@ static __always_inline int relay_tunnel_error(struct context *ctx, struct scratc
 			return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
 		return finish(OUTCOME_PASS_PROTOCOL, XDP_PASS);
 	}
+
 	path = bpf_map_lookup_elem(&paths, &c.server);
 	if (!path || !same_addr(&path->source, &c.director))
 		return finish(OUTCOME_PASS_NOT_OURS, XDP_PASS);
@@ -249,9 +260,11 @@ static __always_inline int relay_tunnel_error(struct context *ctx, struct scratc
 		note_path_mtu(path, c.family, c.mtu, now);
 	if (!read_inner(ctx, &c, p))
 		return finish(OUTCOME_DROP_TUNNEL_ERROR, XDP_DROP);
+
 	hash_packet(p);
 	conn = find(p, &slot);
 	if (!conn || slot & SLOT_REVERSE)
 		return finish(OUTCOME_DROP_TUNNEL_ERROR, XDP_DROP);
+
 	return relay_to_sender(ctx, s, conn, &c, now);
 }
