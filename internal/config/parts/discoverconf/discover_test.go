@@ -127,6 +127,7 @@ func TestReadInPool(t *testing.T) {
 	for block, want := range map[string]string{
 		network + "max 10000;file /f;real_server": "", network + "dns _http._tcp.example.com": "", network + "max 10001;file /f": "from 1 to 10000",
 		network: "expected a source", "file /f": "expected a network", network + "dns example.com": "expected a port",
+		network + "file /f;real_sever": "unknown keyword",
 	} {
 		s := &syntax.Statement{Words: []string{"discover"}}
 		for line := range strings.SplitSeq(strings.TrimSuffix(block, ";"), ";") {
