@@ -32,6 +32,7 @@ func TestPilotOfAPrimary(t *testing.T) {
 		{"db1 of 2", "automatic, later epoch", "[] lease db1", ""},
 		{"db1 of 2", "automatic, db1 goes alone", "[] lease db1", "round 1 alone"},
 		{"db1 of 2", "automatic, db2 dies", "[ALONE] lease db1", db1Alone + ", round 1 alone"},
+		{"db1 of 2", "automatic, never alone, db2 dies", "[] lease db1", ""},
 		{"db1 of 2", "automatic, db2 dies, voted out", "[] lease db1", ""},
 		{"db1 of 2", "automatic, db2 restarts, db2 is locked", "[] lease db1", ""},
 		{"db1 of 2", "automatic, db2 restarts, db2 detaches at GET_LOCK", "[FAILED] lease db1 failing", "db2 detached"},
