@@ -86,7 +86,8 @@ func (p *poolState) alive() (n int) {
 	return n - p.omegaDown
 }
 
-// changesWithTime reports whether the pool's state can change without a report from a health check.
+// changesWithTime reports whether the pool has a timer of its own running: slow start, max_wait, a
+// recovery after quick_probe, or the sorry server's drain.
 func (p *poolState) changesWithTime() bool {
 	return p.ramping || p.waits || p.recovering || p.state.SorryDrains
 }

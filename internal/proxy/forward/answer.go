@@ -51,7 +51,7 @@ func sendPage(w message.ResponseWriter, status int, p page) {
 
 	w.WriteHeader(status)
 	if message.HasBody(status) && p.body != "" {
-		_, _ = io.WriteString(w, p.body) // fails only if the client has left
+		_, _ = io.WriteString(w, p.body) // after a failed write, there is no way to answer
 	}
 }
 

@@ -22,9 +22,9 @@ func noted(name string) bool {
 	return name != "security.selinux" && utf8.ValidString(name) && !strings.ContainsAny(name, "%=")
 }
 
-// SetAttributes sets exactly the manifest's ACLs and user attributes on the files at or below top that were unpacked
-// into root. tar can't do that: with --acls it looks users up by name, and without it files inherit their folder's
-// default ACL.
+// SetAttributes sets the manifest's ACLs on the files at or below top that were unpacked into root, and removes
+// the ACLs and user attributes that the manifest lacks. tar can't set the ACLs: with --acls it looks users up by
+// name, and without it files inherit their folder's default ACL.
 func (m Manifest) SetAttributes(ctx context.Context, root, top string) error {
 	buffer := make([]byte, 64<<10) // XATTR_LIST_MAX
 	err := filepath.WalkDir(filepath.Join(root, top), func(at string, d fs.DirEntry, err error) error {
