@@ -71,7 +71,8 @@ var bfdKeywords = keyword.Table[Builder]{
 		parse.Bool(func(b *Builder) *bool { return &b.bfd.Multihop })),
 	parse.Row("weight", "N [reverse]: of track_bfd without one", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 253); ok {
-			b.bfd.Weight, b.bfd.Reverse = n, reverse
+			b.bfd.Weight = n
+			b.bfd.Reverse = reverse
 		}
 	}),
 	parse.Row("vrrp", "only for track_bfd; without vrrp and checker, the session is for both",

@@ -58,6 +58,7 @@ var udpKeywords = slices.Concat(keyword.Table[Builder]{
 			b.Errorf(s, "%v", err)
 			return
 		}
+
 		b.check.UDP.Require = true
 		b.check.UDP.Reply = data
 		b.check.UDP.ReplyMask = mask

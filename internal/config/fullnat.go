@@ -17,7 +17,8 @@ var fullNATRows = keyword.Table[Builder]{
 	parse.Row("laddr_group_name",
 		"the local_address_group for lb_kind FNAT; without it, the source is the director's own address",
 		func(b *Builder, s *syntax.Statement) {
-			b.virtual.LocalGroup, b.virtual.localAt = b.Text(s), s.At
+			b.virtual.LocalGroup = b.Text(s)
+			b.virtual.localAt = s.At
 		}),
 	parse.Row("syn_proxy",
 		"for TCP with NAT or FNAT: the director completes the client's handshake before it picks a server",

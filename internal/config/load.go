@@ -96,6 +96,7 @@ func (b *Builder) finish() {
 			b.Warn(v.At, "virtual_server", "%s is not loaded", v.title())
 			continue
 		}
+
 		if b.finishVirtual(v, seen) {
 			b.Config.VirtualServers = append(b.Config.VirtualServers, v.VirtualServer)
 		}

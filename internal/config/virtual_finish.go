@@ -101,7 +101,8 @@ func (b *Builder) resolveProtocol(v *virtualBuild) {
 	if v.Group != "" {
 		onlyMarks = true
 		for _, k := range b.groups[v.Group].keys {
-			onlyMarks, hasMark = onlyMarks && k.Mark != 0, hasMark || k.Mark != 0
+			onlyMarks = onlyMarks && k.Mark != 0
+			hasMark = hasMark || k.Mark != 0
 		}
 	}
 

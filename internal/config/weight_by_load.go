@@ -15,7 +15,8 @@ var weightByLoadRows = keyword.Table[Builder]{
 			"weight; for wrr, wlc, sed, nq and twos",
 		func(b *Builder, s *syntax.Statement) {
 			if on, ok := b.Boolean(s); ok {
-				b.virtual.WeightByLoad, b.virtual.weightByLoadAt = on, s.At
+				b.virtual.WeightByLoad = on
+				b.virtual.weightByLoadAt = s.At
 			}
 		}),
 }

@@ -68,17 +68,21 @@ func (d *Director) Run(ctx context.Context) (err error) {
 		close(d.stopping)
 		return err
 	}
+
 	d.adopt(file)
 	ctx, end := context.WithCancel(ctx)
 	defer end()
+
 	var stops []func() error
 	for _, p := range d.vital {
 		stops = append(stops, startVital(ctx, p, end))
 		p.Set(d.config)
 	}
+
 	for _, r := range d.runners {
 		r.set(ctx, d.config)
 	}
+
 	d.turn <- struct{}{}
 	d.options.Supervisor.Ready()
 
@@ -87,13 +91,16 @@ func (d *Director) Run(ctx context.Context) (err error) {
 	d.options.Supervisor.Stopping()
 	close(d.stopping)
 	<-d.turn
+
 	for _, stop := range slices.Backward(stops) {
 		err = errors.Join(err, stop())
 	}
+
 	close(d.stopped)
 	for _, r := range d.runners { // last: a slow one must not delay a takeover
 		<-r.ended
 	}
+
 	return err
 }
 

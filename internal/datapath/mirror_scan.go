@@ -49,7 +49,7 @@ func (m *Mirror) scan(f func(lvs.SyncedConnection)) error {
 		turns = 1
 	}
 
-	m.scans = m.scans + 1
+	m.scans++
 	m.evicted = evicted
 	m.stuck = 0
 

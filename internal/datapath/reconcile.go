@@ -143,6 +143,7 @@ func (f folder) reconcile(n attach.Needs) (*Health, error) {
 		return nil, err
 	}
 	defer v.close() //nolint:errcheck // pinned
+
 	s, err := f.survey(v, n)
 	if err != nil {
 		return nil, err
@@ -155,6 +156,7 @@ func (f folder) reconcile(n attach.Needs) (*Health, error) {
 	warnings := s.TurnOffLRO()
 	h := s.health()
 	postponed := attach.Hooks{}
+
 	h.Warnings = warnings
 
 	if s.NeedsWiring() {
@@ -163,20 +165,25 @@ func (f folder) reconcile(n attach.Needs) (*Health, error) {
 	} else if s.StaleMap || s.staleDevices {
 		err = errors.Join(s.Desired.Write(v.maps.Doors), describeDevices(v.maps, s.Desired))
 	}
+
 	if err != nil {
 		return nil, err
 	}
+
 	h.warn(s.SaveRoster())
+
 	if s.staleSysctl {
 		warnings, h.Sysctls = loopback.Configure(f.Folder)
 		h.Warnings = append(h.Warnings, warnings...)
 		h.SetSysctls = h.Sysctls == nil
 		h.NoNextHops = h.Sysctls != nil && !loopback.FindsNextHops()
 	}
+
 	h.warn(f.moveToXDP(postponed, n, h))
 	for at, i := range h.Attached {
 		h.Attached[at] = s.Devices.Interface(i.Index, h.hooks[i.Index])
 	}
+
 	return h, nil
 }
 

@@ -77,7 +77,7 @@ func (t *Table) scan(after, slots uint32, f func(c *directorConn, entry connCopy
 		}
 
 		after = i
-		slots = slots - 1
+		slots--
 		entry, live := t.readConn(conns.at(i), i)
 
 		if err := t.followGrowth(); err != nil {

@@ -78,6 +78,7 @@ func (f folder) status() (*Status, error) {
 	if err := f.addInterfaces(s); err != nil {
 		return nil, err
 	}
+
 	for at := range s.Interfaces {
 		i := &s.Interfaces[at]
 		i.EffectiveHook = i.Hook
@@ -88,41 +89,51 @@ func (f folder) status() (*Status, error) {
 	if err := f.addPrograms(s); err != nil {
 		return nil, err
 	}
+
 	running, err := f.pinnedMaps()
 	if err != nil {
 		return nil, err
 	}
 	defer closeMaps(running)
+
 	if s.Maps, err = mapStatuses(running); err != nil {
 		return nil, err
 	}
+
 	for _, m := range s.Maps {
 		s.MemoryBytes += m.Bytes
 	}
+
 	other := (*OtherVersionError)(nil)
 	if err := f.checkVersion(); errors.As(err, &other) {
 		return s, nil // this version would misread the maps
 	} else if err != nil {
 		return nil, err
 	}
+
 	s.Capacity = capacity(running[directorMapConns])
 	if s.Connections, err = connectionsInUse(running[directorMapPool], running[directorMapCredits]); err != nil {
 		return nil, err
 	}
+
 	if s.Evicted, err = readEvictions(running[directorMapRooms], running[directorMapCpuBatches]); err != nil {
 		return nil, err
 	}
+
 	if s.Refusals, err = readRefusals(&directorMaps{Refusals: running[directorMapRefusals]}); err != nil {
 		return nil, err
 	}
+
 	faults := &directorMaps{
 		Cards:    running[directorMapCards],
 		Devices:  running[directorMapDevices],
 		Controls: running[directorMapControls],
 	}
+
 	if err := addFallbacks(s.Interfaces, faults); err != nil {
 		return nil, err
 	}
+
 	s.Counters, err = readCounters(running[directorMapOutcomes], running[directorMapLanes])
 	return s, err
 }

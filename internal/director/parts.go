@@ -51,6 +51,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	host := d.Host()
 	path := &dataPath{log: o.Log, load: o.LoadDataPath, extend: extend}
 	p := &parts{}
+
 	daemon.AddVital(d, &notify.Lifecycle{Log: o.Log, Abort: ctx.Done(), Extend: extend})
 	daemon.AddVital(d, urgency.New(o.Log))
 	path.chooser = daemon.AddVital(d, newChooser(o.Log, o.DataPath, state))
@@ -64,15 +65,18 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	p.sync.RunDaemon = active.RunSyncDaemon
 	p.sync.Services = readServices
 	p.sync.NoteBehind = func() { noteSyncBehind(o.Log) }
+
 	hooks := hookwatch.New(path.forHooks(o.Loader.VRRPOnly, func(unable map[string]bool) {
 		p.routers.SetUnable(unable)
 	}))
 	daemon.AddVital(d, hooks.Gate())
+
 	outages := reach.New(reach.Options{
 		Pools:     p.pools.Status,
 		Routers:   func() any { return p.routers.Status() },
 		SetCutOff: func(names map[string]bool) { p.routers.SetCutOff(names) },
 	})
+
 	routes := daemon.AddVital(d, anycast.New(host, anycast.Options{
 		Sync:        p.sync,
 		Pools:       p.pools,
@@ -84,6 +88,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 		EndOrphans:  endOrphans,
 		KeepLocal:   func(needed []netip.Addr) { p.routers.KeepLocal(needed) },
 	}))
+
 	p.routers = daemon.AddVital(d, failover.New(host, path.forRouters(o.Loader.VRRPOnly), p.pools, p.sync, p.bfd))
 	daemon.Add(d, "discover", newDiscover(d, o, state, p.pools))
 	others := daemon.Add(d, "machines", machines.New(host, p.pools, readServices, readStandby))
@@ -92,6 +97,7 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 	daemon.Add(d, "weights", weights.New(host, p.pools, others.Summaries))
 	daemon.Add(d, "monitor", monitor.New(d, readServices, others)).KeepIn(besideState(state.Path, pastSuffix), host.Log)
 	daemon.Add(d, "exporter", exporter.New(host, readServices))
+
 	subagent := daemon.Add(d, "snmp", snmp.New(host, o.SNMP, snmp.Sources{
 		Version:  o.Version,
 		VRRP:     p.routers.Running,
@@ -99,15 +105,18 @@ func addParts(ctx context.Context, d *daemon.Director, o *Options, state pools.S
 		Services: readServices,
 		Host:     snmp.ReadHost,
 	}))
+
 	p.routers.OnInvalid = subagent.Invalid
 	daemon.Add(d, "hookwatch", hooks)
 	daemon.Add(d, "reach", outages)
 	daemon.Add(d, "synproxy", newLender(datapath.Lend))
 	daemon.Add(d, "routewatch", routes.Watch(readServices, p.sync.Peers))
+
 	judge := verdict.New(host)
 	daemon.Add(d, "examiner", examiner.New(host, o.Loader.VRRPOnly, judge.Wake))
 	daemon.Add(d, "nameserver", nameserver.New(host))
 	daemon.Add(d, "membership", membership.New())
+
 	source := cluster.Source{Folder: cluster.Folder(o.Getenv)}
 	p.shared = daemon.Add(d, "sharedconfig", sharedconfig.New(o.Editor, source))
 	daemon.Add(d, "accounts", accounts.New(source))

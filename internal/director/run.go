@@ -71,6 +71,7 @@ func serve(ctx context.Context, o *Options, l net.Listener) error {
 		return err
 	}
 	defer datapath.KeepOpen()()
+
 	supervisor := daemon.NewSupervisor(o.Getenv)
 	d := daemon.NewDirector(daemon.DirectorOptions{
 		Load:       o.Loader.Load,
@@ -78,10 +79,12 @@ func serve(ctx context.Context, o *Options, l net.Listener) error {
 		Log:        o.Log,
 		Supervisor: supervisor,
 	})
+
 	metrics := &metricsPart{host: d.Host(), address: o.Metrics}
 	if o.Metrics != "" {
 		daemon.Add(d, "metrics", metrics) // before the verdict, which reads its status
 	}
+
 	p := addParts(ctx, d, o, state)
 	server := newServer(d, p, o)
 	allowChanges(server, o, l.Addr().String())
@@ -89,13 +92,16 @@ func serve(ctx context.Context, o *Options, l net.Listener) error {
 
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
+
 	go handleSignals(ctx, stop, d, supervisor)
 	go writeDumps(ctx, d, p, o)
+
 	go func() {
 		if err := control.Serve(ctx, l, server.Handler()); err != nil && ctx.Err() == nil {
 			o.Log.Error("the API has stopped: drover commands can't reach the director until it is restarted", "error", err)
 		}
 	}()
+
 	return d.Run(ctx)
 }
 

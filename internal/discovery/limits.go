@@ -31,8 +31,10 @@ func (l Limits) admit(listed, previous []Server) []Server {
 	for i := range previous {
 		incumbent[keyOf(&previous[i])] = previous[i].Refused == ""
 	}
+
 	all := append([]Server{}, listed...)
 	slices.SortFunc(all, byAddress)
+
 	var old, fresh []*Server
 	for i := range all {
 		if incumbent[keyOf(&all[i])] {
@@ -41,6 +43,7 @@ func (l Limits) admit(listed, previous []Server) []Server {
 			fresh = append(fresh, &all[i])
 		}
 	}
+
 	bySince := func(a, b *Server) int { return a.Since.Compare(b.Since) }
 	slices.SortStableFunc(old, bySince)
 	slices.SortStableFunc(fresh, bySince)
@@ -61,10 +64,12 @@ func (l Limits) admit(listed, previous []Server) []Server {
 			allowed = append(allowed, s)
 		}
 	}
+
 	full := fmt.Sprintf("the discover block has its max of %d", l.Max)
 	for _, s := range l.checks.beyond(l.Max, allowed, incumbent) {
 		s.Refused = full
 	}
+
 	return all
 }
 

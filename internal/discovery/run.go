@@ -124,15 +124,18 @@ func (f *Follower) judge(b *block) {
 	idle := !b.due && !b.list.Unsettled() && time.Since(b.judged) < settledEvery
 	servers := b.list.Servers
 	f.mu.Unlock()
+
 	if idle {
 		return
 	}
+
 	health := Health(allUp)
 	leaving := slices.ContainsFunc(servers, leaves)
 	// For the agents' servers, the checks decide only who leaves, and who gets a place.
 	if d.Source.Kind != "" || leaving || len(servers) > d.Max {
 		health = f.options.Health(d.Name)
 	}
+
 	var inUse InUse
 	counted := leaving && time.Since(b.counted) >= countEvery
 	if counted {
@@ -147,6 +150,7 @@ func (f *Follower) judge(b *block) {
 		f.mu.Unlock()
 		return
 	}
+
 	was := b.list.Servers
 	now := time.Now()
 	if b.due {
@@ -155,9 +159,11 @@ func (f *Follower) judge(b *block) {
 			b.listing = tidy(b.latest, d.Port, was, now)
 		}
 	}
+
 	if counted {
 		b.list.DropIdle(now, inUse)
 	}
+
 	b.list.signed = d.Source.Kind == ""
 	b.list.Update(now, b.listing, LimitsOf(d), health)
 	is := b.list.Servers

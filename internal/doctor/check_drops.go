@@ -76,7 +76,7 @@ func (f *Facts) dropProblem(d *drops, values status.Values) status.Code {
 	for from := range d.repeated {
 		at := f.known[clientKey{from.Addr(), d.server.vip}].connected
 		if f.At.Sub(at) < regularFor || !at.IsZero() && passed == 0 {
-			regulars = regulars + 1
+			regulars++
 			client = from.Addr()
 		}
 	}

@@ -43,7 +43,7 @@ func tallyOf(samples []sample) (t tally) {
 		switch {
 		case v.outcome == served && len(t.failures) > 0:
 			t.served = append(t.served, v)
-			t.since = t.since + 1
+			t.since++
 		case !v.failed(), (v.outcome == waiting || v.outcome == denied) && i < lastServed:
 		case mayBeNoise && nearServed:
 		default:

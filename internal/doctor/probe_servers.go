@@ -62,7 +62,7 @@ func (s *server) record(r result) {
 		s.clientsFail = false
 
 	case same:
-		s.failures = s.failures + 1
+		s.failures++
 		s.since = r.at
 
 	default:

@@ -20,8 +20,8 @@ func (a *arrivals) countVolume(s *server, now time.Time) {
 	var checks []netip.AddrPort
 	halfOpen, entries := 0, 0
 	for _, sibling := range *s.siblings {
-		halfOpen = halfOpen + sibling.halfOpen()
-		entries = entries + sibling.entries
+		halfOpen += sibling.halfOpen()
+		entries += sibling.entries
 		checks = append(checks, sibling.checks...)
 	}
 
@@ -58,7 +58,7 @@ func (o *opened) count(all uint64, checks []netip.AddrPort) {
 
 	ours := min(o.pending, all-o.all)
 	o.byClients = o.byClients + all - o.all - ours
-	o.pending = o.pending - ours
+	o.pending -= ours
 	o.all = all
 	o.checks = checks
 }

@@ -48,7 +48,7 @@ func (c *ruleCache) update(ctx context.Context, f *Facts) error {
 			c.ruleset, c.err = c.read(ctx)
 			if c.err != nil {
 				c.err = fmt.Errorf("read netfilter's rules: %w", c.err)
-				c.failures = c.failures + 1
+				c.failures++
 			} else {
 				c.failures = 0
 			}

@@ -179,11 +179,13 @@ func (c Config) complete() (Config, error) {
 	if c.Server != Builtin && c.Server != Nginx {
 		return c, fmt.Errorf("%w: server %q: expected drover or nginx", ErrConfig, c.Server)
 	}
+
 	unfitForActive := c.Mode == NAT || c.Layout == OneArm || c.Directors < 1 || c.Directors > MaxActive
 	if c.Active && unfitForActive {
 		return c, fmt.Errorf("%w: active directors: expected 1 to %d, a router, and dr, tun or fnat",
 			ErrConfig, MaxActive)
 	}
+
 	if !c.Active && (c.Directors < 1 || c.Directors > len(Directors)) {
 		return c, fmt.Errorf("%w: %d directors: expected 1 or %d", ErrConfig, c.Directors, len(Directors))
 	}

@@ -97,11 +97,14 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	e := &exchange{test: t.plan.ctx}
+
 	t.mu.Lock()
 	t.exchanges[seq] = e
 	t.peak = max(t.peak, len(t.exchanges))
 	t.mu.Unlock()
+
 	if time.Since(t.plan.due(seq)) >= t.options.Timeout {
 		return nil, e.fail(errNotSent)
 	}
@@ -113,18 +116,22 @@ func (t *transport) RoundTrip(req *http.Request) (*http.Response, error) {
 			t.resent.Add(1)
 		}
 	}})
+
 	ctx, e.cancel = context.WithDeadline(ctx, deadline)
 	req = req.Clone(ctx)
 	req.Header.Del(seqHeader)
+
 	response, err := t.base.RoundTrip(req)
 	if err != nil {
 		e.cancel()
 		return nil, e.fail(err)
 	}
+
 	if response.StatusCode == http.StatusSwitchingProtocols { // the body is the connection, and ignores the deadline
 		response.Body.Close()
 		response.Body = http.NoBody
 	}
+
 	e.body = response.Body
 	response.Body = e
 	return response, nil

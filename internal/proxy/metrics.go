@@ -42,17 +42,20 @@ var (
 func (p *Proxy) serveMetrics(l net.Listener) func() {
 	registry := prometheus.NewRegistry()
 	registry.MustRegister(collector{p}, collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+
 	mux := http.NewServeMux()
 	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{
 		MaxRequestsInFlight: 4,
 		ErrorHandling:       promhttp.ContinueOnError,
 	}))
+
 	server := &http.Server{
 		Handler:        mux,
 		ReadTimeout:    scrapeTimeout,
 		WriteTimeout:   scrapeTimeout,
 		MaxHeaderBytes: 16 << 10,
 	}
+
 	server.SetKeepAlivesEnabled(false) // after an upgrade, the next scrape must reach the successor
 
 	go func() { _ = server.Serve(netutil.LimitListener(l, scrapers)) }() // it ends when l is closed

@@ -41,7 +41,7 @@ func (p *Proxy) Reload(cause status.Cause) error {
 	p.update(func(f *facts) {
 		f.reload = status.Reloaded{At: began, Took: time.Since(began), Rejected: f.reload.Rejected}
 		if err != nil {
-			f.reload.Rejected = f.reload.Rejected + 1
+			f.reload.Rejected++
 			f.reload.Error = err.Error()
 		}
 	})
@@ -119,15 +119,18 @@ func (p *Proxy) apply(c *model.Config) error {
 	if err != nil {
 		return refusal{AdviseOnAccess(err)}
 	}
+
 	certificates, err := p.certs.Prepare(c, rules.Table())
 	if err != nil {
 		return refusal{err}
 	}
+
 	services := p.services(c)
 	logFile, err := openAccessLog(c.AccessLog)
 	if err != nil {
 		return refusal{err}
 	}
+
 	sockets, listeners, err := p.bind(services)
 	if err != nil {
 		logFile.Close()
@@ -143,6 +146,7 @@ func (p *Proxy) apply(c *model.Config) error {
 	p.handler.Set(rules)
 	p.setLimits(c)
 	p.setAccess(c)
+
 	shown := make([]ListenerStatus, len(services))
 	for i, s := range services {
 		if l := listeners[s.address]; l != nil {
@@ -151,17 +155,20 @@ func (p *Proxy) apply(c *model.Config) error {
 		}
 		shown[i] = ListenerStatus{Address: shownAddress(sockets[s.address].listener), Protocol: s.protocol}
 	}
+
 	for address, s := range p.sockets {
 		if sockets[address] == nil {
 			unlinkSocket(address)
 			s.close()
 		}
 	}
+
 	p.sockets = sockets
 	p.update(func(f *facts) {
 		f.config = c
 		f.listeners = shown
 	})
+
 	return nil
 }
 

@@ -55,8 +55,10 @@ func dispatch(ctx context.Context, args []string) error {
 	if len(args) == 0 {
 		return errUsage
 	}
+
 	mode := args[0]
 	names := args[1:]
+
 	tests, err := findTests(".")
 	if err != nil {
 		return err
@@ -99,9 +101,11 @@ func dispatch(ctx context.Context, args []string) error {
 	default:
 		return errUsage
 	}
+
 	if err != nil {
 		return err
 	}
+
 	results, err := r.runAll(ctx, chosen, *resume)
 	return errors.Join(err, r.report(results))
 }

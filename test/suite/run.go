@@ -89,6 +89,7 @@ func (r *runner) runCommands(ctx context.Context, s slice, res *result) error {
 	if err := os.MkdirAll(r.folder, 0o755); err != nil {
 		return err
 	}
+
 	log, err := os.Create(r.logFile(s.name))
 	if err != nil {
 		return err
@@ -104,15 +105,18 @@ func (r *runner) runCommands(ctx context.Context, s slice, res *result) error {
 	if s.needs != "" {
 		s.prepare = append(run(command("make -s "+s.needs)), s.prepare...)
 	}
+
 	for _, c := range s.prepare {
 		res.add(r.execute(ctx, c, deadline, log, p))
 		if len(res.failures) > 0 {
 			return nil
 		}
 	}
+
 	var mu sync.Mutex // guards res
 	var group errgroup.Group
 	group.SetLimit(max(s.atOnce, 1))
+
 	for _, c := range s.commands {
 		group.Go(func() error {
 			t := r.execute(ctx, c, deadline, log, p)
@@ -122,6 +126,7 @@ func (r *runner) runCommands(ctx context.Context, s slice, res *result) error {
 			return nil
 		})
 	}
+
 	return errors.Join(group.Wait(), leftover.Sweep()) // a test that was killed could not remove its labs
 }
 

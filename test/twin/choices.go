@@ -132,6 +132,7 @@ func (g *generator) instance(n, percent int) {
 	if g.chance(30) {
 		link, other = other, link
 	}
+
 	networks := networks4
 	foreign := networks6
 	destination := fmt.Sprintf("203.0.113.%d/28", 128+16*n)
@@ -143,6 +144,7 @@ func (g *generator) instance(n, percent int) {
 	} else if g.chance(4) {
 		timing = "version 2; advert_int 1; authentication > auth_type PASS; authentication > auth_pass secret"
 	}
+
 	here := networks[link]
 	vip := func(on network, i int) string { return fmt.Sprint(on.prefix, 100+10*n+i) }
 
@@ -153,15 +155,18 @@ func (g *generator) instance(n, percent int) {
 	add(30, "state MASTER", "nopreempt", "nopreempt", "preempt_delay ${ADVERT}")
 	add(10, "dont_track_primary")
 	add(10, "promote_secondaries")
+
 	if g.chance(25) {
 		add(70, "use_vmac", "use_vmac", "use_vmac vmac"+name, "use_vmac; vmac_xmit_base")
 	} else {
 		add(25, "unicast_src_ip "+here.prefix+"${NEAR}; unicast_peer > "+here.prefix+"${FAR}")
 	}
+
 	add(100, each("virtual_ipaddress > %s", vip(here, 0)+"|"+vip(here, 0)+here.length+"|"+vip(here, 1)+"|"+vip(here, 1)+" dev "+link)...)
 	add(30, each("virtual_ipaddress > %s", vip(here, 2)+here.length+"|"+vip(networks[other], 2)+" dev "+other+"|"+
 		vip(networks["e2"], 2)+networks["e2"].length+" dev e2|"+vip(networks["e2"], 2)+" dev e2 no_track")...)
 	add(20, each("virtual_ipaddress_excluded > %s", vip(here, 3)+"|"+vip(foreign[link], 3)+"|"+vip(networks[other], 3)+" dev "+other)...)
+
 	gateway := "via " + here.prefix + "2 dev " + link
 	add(35, each("virtual_routes > "+destination+" %s", gateway+"|"+gateway+" metric 7|via "+here.prefix+"3 dev "+link+"|"+
 		gateway+" table 7|dev "+other+"|"+gateway+" no_track")...)

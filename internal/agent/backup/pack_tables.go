@@ -58,8 +58,8 @@ func (r *run) noteGaps(p mariadb.Packed) {
 
 	for _, t := range p.Tables {
 		if t.Damaged {
-			m.Database.Tables = m.Database.Tables - 1
-			m.Database.Damaged = m.Database.Damaged + 1
+			m.Database.Tables--
+			m.Database.Damaged++
 			r.advise(catalog.NoTable, "", fmt.Sprintf("table %q is damaged and not backed up (%s)", t, t.Unnoted), "restore it with --table, or drop it")
 			if len(r.Recipients) > 0 { // the entry is not encrypted
 				m.Lacks[len(m.Lacks)-1].Reason = "a table is damaged and not backed up"

@@ -112,11 +112,11 @@ func (r *run) checkArea(old catalog.Area, absent []catalog.Area) (lacking bool) 
 	for _, inner := range absent {
 		if at := resolve(string(inner.Path)); tree.Within(at, path) {
 			innerFiles, innerBytes := r.found.Total(at)
-			files = files - innerFiles
-			bytes = bytes - innerBytes
+			files -= innerFiles
+			bytes -= innerBytes
 			lacking = true
-			old.Files = old.Files - inner.Files
-			old.Bytes = old.Bytes - inner.Bytes
+			old.Files -= inner.Files
+			old.Bytes -= inner.Bytes
 		}
 	}
 

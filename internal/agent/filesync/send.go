@@ -40,6 +40,7 @@ func (s *sender) run(ctx context.Context) (err error) {
 			s.lastErr = ""
 			s.lastErrAt = time.Time{}
 		}
+
 		s.connected = true
 		s.err = nil
 	})

@@ -168,6 +168,7 @@ func (l servers) ackerProblems(p *server, a topology.Ackers) (list []Problem) {
 		if p.Session != nil {
 			variable = p.Spell(variable)
 		}
+
 		list = append(list, problem(p.Name, "STRANGER",
 			"turn "+variable+" off there and restart its replication; if it is gone for good, "+init,
 			"has had acknowledgements from another replica (%s), so a failover could lose commits",

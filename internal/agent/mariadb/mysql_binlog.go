@@ -88,7 +88,7 @@ func (m mySQL) findTail(ctx context.Context, s *server, shared gtid.List) (tail,
 	counted := 0
 	t.files = m.scan(ctx, s, t.own, logMark{}, func(n int, event sqlconn.Row) {
 		if n != counted && changesData(event) {
-			t.transactions = t.transactions + 1
+			t.transactions++
 			counted = n
 		}
 	})

@@ -44,6 +44,7 @@ func (c *Cluster) writeNote(ctx context.Context, p *server, name string, value a
 	err := c.withSession(ctx, p, func(p *server) error {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
+
 		return p.writeLogged(ctx, "write the note "+name, statements+"REPLACE INTO drover.notes VALUES (?, ?)", name,
 			topology.EncodeNote(value))
 	})

@@ -98,6 +98,7 @@ func (c *Config) markRestart() (end func()) {
 	if err != nil {
 		return func() {} // without the secret, nothing steps down
 	}
+
 	// If the mark fails, the restart moves the primary, which is safe.
 	_ = unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK})
 	return func() { f.Close() }

@@ -48,10 +48,12 @@ func (l servers) bestSuccessor(old *server, avoid wire.Unused) (*server, error) 
 		if _, err := l.successor(old, s.Name); err != nil {
 			continue
 		}
+
 		if err := avoid.Check(s.Name); err != nil {
 			lastRefusal = err
 			continue
 		}
+
 		fit = append(fit, s)
 	}
 

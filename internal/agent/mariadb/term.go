@@ -81,6 +81,7 @@ func (c *Cluster) endTerms(ctx context.Context, p *server) error {
 	return c.withSession(ctx, p, func(p *server) error {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()
+
 		return p.writeLogged(ctx, "record that failover is manual", "DELETE FROM drover.notes WHERE name=?",
 			topology.TermsNote)
 	})

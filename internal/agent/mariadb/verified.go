@@ -112,7 +112,7 @@ func (v *verified) merge(c *Comparison, partial bool, now time.Time) {
 func (v *verified) finish(now time.Time, failure string) {
 	v.At = now.UTC().Truncate(time.Second)
 	v.Failure = failure
-	v.Failures = v.Failures + 1
+	v.Failures++
 	if failure == "" {
 		v.Failures = 0
 	}

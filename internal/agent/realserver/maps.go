@@ -191,7 +191,7 @@ func readCounters(maps *serverMaps) ([]Counter, error) {
 		row := described.outcome
 		if row > serverOutcomeOUTCOMES {
 			m = maps.MoreOutcomes
-			row = row - serverOutcomeOUTCOME_HOLD_FRAGMENT
+			row -= serverOutcomeOUTCOME_HOLD_FRAGMENT
 		}
 
 		if m == nil { // an older version is attached

@@ -164,7 +164,7 @@ func (p *part) reconcile(all bool) error {
 		p.host.Emit(daemon.Event{State: "HEALED", Level: slog.LevelWarn, Message: strings.Join(found, "; ")})
 
 		p.mu.Lock()
-		p.state.Healed = p.state.Healed + 1
+		p.state.Healed++
 		p.state.Last = time.Now()
 		p.state.Found = found
 		p.mu.Unlock()

@@ -30,14 +30,17 @@ func attachPrograms(cfg Config, rec *record) error {
 	if err != nil {
 		return err
 	}
+
 	own, err := ownAddresses(cfg.VIPs)
 	if err != nil {
 		return err
 	}
+
 	sizes, err := cfg.segmentSizes(interfaces, own)
 	if err != nil {
 		return err
 	}
+
 	devices, err := readDevices()
 	if err != nil {
 		return err
@@ -45,6 +48,7 @@ func attachPrograms(cfg Config, rec *record) error {
 
 	choice := &hookChoice{hookNotes: &rec.Hooks, devices: devices}
 	choice.request(cfg.Hook)
+
 	return pins.With(pins.RealServer, true, func(folder string) error {
 		choice.running = rec.Tunnel != "" || isReady(folder)
 		choice.hasDirector = pins.HasDirector()

@@ -72,6 +72,7 @@ func ReadStatus(recordPath string) (*Status, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	s := &Status{
 		Tunnel:     rec.Tunnel,
 		Ports:      append([]uint16{}, rec.Devices.Ports...),
@@ -82,14 +83,17 @@ func ReadStatus(recordPath string) (*Status, error) {
 	if s.Tunnel != Kernel { // trust the attached programs, not the record
 		s.Tunnel = None
 	}
+
 	vips, err := (kernel{}).vips()
 	if err != nil {
 		return nil, err
 	}
+
 	s.VIPs = append([]netip.Addr{}, vips...) // so that JSON has [] and not null
 	if s.Problems, err = Problems(recordPath); err != nil {
 		return nil, err
 	}
+
 	if rec.Rules != nil && hasRules() {
 		s.MSS4 = rec.Rules.MSS4
 		s.MSS6 = rec.Rules.MSS6
@@ -97,6 +101,7 @@ func ReadStatus(recordPath string) (*Status, error) {
 		s.QuietPorts = rec.Rules.Quiet
 		s.Quieted = ruleCounter("quieted")
 	}
+
 	err = pins.With(pins.RealServer, false, func(folder string) error { return s.readPins(folder, rec) })
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -136,8 +141,10 @@ func (s *Status) readPins(folder string, rec record) error {
 	if err != nil {
 		return err
 	}
+
 	var maps serverMaps
 	defer maps.Close() //nolint:errcheck // only read
+
 	for name, m := range map[string]**ebpf.Map{
 		"settings": &maps.Settings, "gue_ports": &maps.GuePorts, "clamped": &maps.Clamped, "outcomes": &maps.Outcomes,
 	} {
@@ -145,31 +152,39 @@ func (s *Status) readPins(folder string, rec record) error {
 			return fmt.Errorf("open the pinned map %s: %w", name, err)
 		}
 	}
+
 	maps.MoreOutcomes, err = ebpf.LoadPinnedMap(filepath.Join(folder, "more_outcomes"), nil)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("open the pinned map more_outcomes: %w", err)
 	}
+
 	var settings serverLimits
 	if err := maps.Settings.Lookup(uint32(0), &settings); err != nil {
 		return fmt.Errorf("read the settings: %w", err)
 	}
+
 	s.MSS4 = settings.Mss4
 	s.MSS6 = settings.Mss6
+
 	var port uint16
 	var value uint8
 	entries := maps.GuePorts.Iterate()
 	for s.Tunnel == XDP && entries.Next(&port, &value) {
 		s.Ports = append(s.Ports, port)
 	}
+
 	if err := entries.Err(); err != nil {
 		return fmt.Errorf("read the ports: %w", err)
 	}
+
 	if s.Clamped, err = sum(maps.Clamped, 0); err != nil {
 		return err
 	}
+
 	if err := s.readQuiet(folder); err != nil {
 		return err
 	}
+
 	if s.Tunnel != XDP {
 		return nil
 	}
@@ -177,6 +192,7 @@ func (s *Status) readPins(folder string, rec record) error {
 	if s.LeftToTC, err = readLeftToTC(folder); err != nil {
 		return err
 	}
+
 	s.Counters, err = readCounters(&maps)
 	return err
 }

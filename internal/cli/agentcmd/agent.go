@@ -84,6 +84,7 @@ configuration that can't be read.`,
 	flags.BoolVarP(&f.console, "log-console", "l", false, "log readable text, even if the log is not a terminal")
 	flags.BoolVarP(&f.detail, "log-detail", "D", false, "log details for debugging")
 	flags.BoolVar(&f.clear, "clear", false, "remove the VIPs and settings that a stopped agent has left, and exit")
+
 	cmd.AddCommand(
 		newStatusCommand(env),
 		newLogsCommand(env),

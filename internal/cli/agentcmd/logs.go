@@ -57,12 +57,14 @@ func printLogs(ctx context.Context, env *ui.Env, follow, asJSON bool) error {
 
 		for _, e := range events {
 			seq = e.Seq
+
 			if asJSON {
 				err = json.NewEncoder(env.Stdout).Encode(e)
 			} else {
 				err = p.Printf("%s  %s: %s\n", p.Styled(ui.Faint, walltime.Format(e.Time)), e.Part,
 					p.Styled(daemonlog.LevelStyle(e.Level), e.Text()))
 			}
+
 			if err != nil {
 				return err
 			}

@@ -69,6 +69,7 @@ func drawStatus(p *ui.Printer, s *daemon.Snapshot) error {
 		if !part.Since.IsZero() {
 			since = human.Duration(time.Since(part.Since))
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: part.Name},
 			{Text: part.State, Style: partStyles[part.State]},

@@ -44,7 +44,7 @@ func drawPruned(r *backupReport, p *backup.Pruned, dry bool) {
 		verdict := ui.Cell{Text: "kept: " + v.Keep}
 		if v.Keep == "" {
 			verdict = ui.Cell{Text: verb, Style: ui.Yellow}
-			gone = gone + 1
+			gone++
 		}
 		rows = append(rows, []ui.Cell{{Text: v.ID}, {Text: human.Bytes(uint64(v.Size)), Right: true}, verdict})
 	}

@@ -90,9 +90,11 @@ func setPaused(env *ui.Env, paused bool, done string) func(*cobra.Command, []str
 			r.Paused = paused
 			return nil
 		}
+
 		if _, err := s.ChangeRoster(cmd.Context(), change); err != nil {
 			return err
 		}
+
 		return ui.NewPrinter(env).Printf("%s\n", done)
 	})
 }

@@ -100,6 +100,7 @@ func forgetCluster(env *ui.Env, s *cluster.Session) error {
 	if err := cluster.Wipe(s.Folder()); err != nil {
 		return err
 	}
+
 	return ui.NewPrinter(env).Printf("This machine has forgotten the cluster, which still lists %s.\n"+
 		"To take its place, join with --replace %s.\n",
 		self.Name, self.ID)

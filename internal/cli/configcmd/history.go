@@ -117,6 +117,7 @@ func drawHistory(p *ui.Printer, h *configfile.ConfigHistory) error {
 		if v.Director != "" {
 			v.By += " on " + v.Director
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: strconv.Itoa(v.Number), Right: true},
 			{Text: walltime.Format(v.Time)},

@@ -60,6 +60,7 @@ and picks up new files without a restart.`,
 	flags.BoolVarP(&logging.Console, "log-console", "l", false, "log readable text, even if the log is not a terminal")
 	flags.BoolVarP(&logging.Detail, "log-detail", "D", false, "log details for debugging")
 	consoleStateFlag(cmd, &o.State)
+
 	cmd.AddCommand(
 		newSetupCommand(env),
 		newPasswordCommand(env),

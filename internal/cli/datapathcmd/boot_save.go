@@ -88,12 +88,14 @@ func directorForBoot(ctx context.Context, env *ui.Env) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
 	for _, name := range loaded.Missing {
 		fmt.Fprintf(env.Stderr, "drover: warning: %s is missing, so it is not saved\n", name)
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
 	defer cancel()
+
 	var routers []netip.Addr
 	if snapshot, err := local.DirectorStatus(ctx); err == nil { // an error means that no director runs
 		for _, r := range snapshot.VRRP {
@@ -102,14 +104,17 @@ func directorForBoot(ctx context.Context, env *ui.Env) ([]byte, error) {
 	} else if ctx.Err() != nil {
 		return nil, errors.New("the director does not answer, and only it knows which VIPs belong to VRRP: restart it, then save again")
 	}
+
 	state, err := director.LastState(env.Getenv)
 	if err != nil {
 		return nil, err
 	}
+
 	managed, err := pools.Managed(state)
 	if err != nil {
 		return nil, err
 	}
+
 	text, err := rules.SaveForBoot(loaded, managed, routers)
 	return []byte(bootHeading + text), err
 }

@@ -50,10 +50,12 @@ With --boot, as in the units, a data path that is already loaded stays as it is.
 			if err != nil {
 				return operation.WithExitStatus(err)
 			}
+
 			onlyRealServer := saved.Boot.RealServer != nil && !saved.Boot.ForDirector()
 			if saved.Empty() && !boot && !onlyRealServer {
 				return operation.WithExitStatus(rules.ErrNoRules)
 			}
+
 			if saved.Boot.Any() {
 				return restoreMachine(cmd, env, runLine, boot, saved)
 			}

@@ -128,6 +128,7 @@ func interfaceRows(interfaces []datapath.Interface) [][]ui.Cell {
 			tagCell(view.HookReason(i)),
 		})
 	}
+
 	return rows
 }
 

@@ -48,6 +48,7 @@ or as a user with sudo. It uses your ssh configuration, and checks host keys.`,
 	flags.StringVar(&f.passwordFile, "sudo-password-file", "",
 		"a `FILE` with the password for sudo (default: ask, if needed)")
 	flags.BoolVar(&f.json, "json", false, "print JSON")
+
 	cmd.AddCommand(
 		newInitCommand(env, &f),
 		newApplyCommand(env, &f),

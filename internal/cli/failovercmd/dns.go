@@ -101,6 +101,7 @@ func showZoneNames(out *ui.Screen, z *status.Zone) {
 		if n.AllDown {
 			note.Text = "no site is up"
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: n.Name},
 			{Text: n.Policy},

@@ -108,7 +108,7 @@ func (s *lampScreen) hints(site lamp.Site) {
 
 func (s *lampScreen) Begin(title, story string) {
 	s.clear()
-	s.scenes = s.scenes + 1
+	s.scenes++
 	s.node = ""
 	s.write("\n\n")
 	s.heading(fmt.Sprintf("%d. %s", s.scenes, title))

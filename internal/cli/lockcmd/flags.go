@@ -29,6 +29,7 @@ func (f *lockFlags) define(flags *pflag.FlagSet) {
 			return nil
 		}
 	}
+
 	flags.BoolFuncP("shared", "s", "hold it together with other shared holders", mode(true))
 	flags.BoolFuncP("exclusive", "x", "hold it alone (the default)", mode(false))
 	flags.BoolVarP(&f.nonblock, "nonblock", "n", false, "fail instead of waiting")
@@ -47,9 +48,11 @@ func (f *lockFlags) define(flags *pflag.FlagSet) {
 	flags.BoolP("close", "o", false, "") // the command never has the lock's descriptor
 	flags.BoolP("no-fork", "F", false, "")
 	flags.BoolP("unlock", "u", false, "")
+
 	for _, name := range []string{"write", "nb", "nonblocking", "wait", "close", "no-fork", "unlock"} {
 		flags.Lookup(name).Hidden = true
 	}
+
 	flags.SetInterspersed(false)
 	flags.SetNormalizeFunc(completeFlockFlag)
 }

@@ -106,6 +106,7 @@ func (g *mariadbPage) plan(plan *mariadb.Plan, c *mariadb.Config) {
 
 		if len(plan.Changes) > 0 {
 			g.paragraphf(ui.Plain, "It would write %s and restart %s:", c.SettingsFile, plan.Flavor)
+
 			rows := [][]ui.Cell{ui.Header("setting", "now", "then")}
 			for _, change := range plan.Changes {
 				rows = append(rows, []ui.Cell{
@@ -114,6 +115,7 @@ func (g *mariadbPage) plan(plan *mariadb.Plan, c *mariadb.Config) {
 					{Text: change.To},
 				})
 			}
+
 			g.table(rows)
 		}
 

@@ -51,6 +51,7 @@ root on one of them. They need no agent. If one is interrupted, run it again.
 	flags.StringVarP(&m.file, "file", "f", conffile.Agent, "configuration file")
 	flags.StringVarP(&m.id, "config-id", "i", "", "also read the lines that begin with @ID")
 	flags.BoolVar(&m.asJSON, "json", false, "print JSON")
+
 	cmd.AddCommand(
 		m.initCommand(),
 		m.statusCommand(),
@@ -59,6 +60,7 @@ root on one of them. They need no agent. If one is interrupted, run it again.
 		m.rejoinCommand(),
 		m.aloneCommand(),
 	)
+
 	cmd.AddCommand(m.stepDownCommand(), m.verifyCommand())
 
 	return cmd

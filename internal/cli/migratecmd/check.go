@@ -256,7 +256,7 @@ func (p *migratePlan) compareRules(own, theirs *netfilter) {
 			p.object("needs BPF, and netfilter has no such rule: %s", line)
 		} else if missing[line] {
 			missing[line] = false
-			onlyInFirewall = onlyInFirewall - 1
+			onlyInFirewall--
 		}
 	}
 

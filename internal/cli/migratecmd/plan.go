@@ -143,8 +143,8 @@ func forwardingPath(journal *migrate.Journal) (active.Kind, error) {
 func (p *migratePlan) count(table active.Table) (err error) {
 	p.services, err = table.Services()
 	for _, s := range p.services {
-		p.Services = p.Services + 1
-		p.Servers = p.Servers + len(s.Destinations)
+		p.Services++
+		p.Servers += len(s.Destinations)
 		for _, d := range s.Destinations {
 			p.Connections += int(d.ActiveConns + d.InactConns + d.PersistConns)
 		}

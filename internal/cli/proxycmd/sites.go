@@ -97,6 +97,7 @@ func showSites(out *ui.Screen, name string, r *traffic.Report) {
 		if s.Failing {
 			site.Style = ui.Red
 		}
+
 		figures := figureCells(
 			fmt.Sprintf("%.1f", s.PerSecond),
 			human.Number(s.Successful),
@@ -107,6 +108,7 @@ func showSites(out *ui.Screen, name string, r *traffic.Report) {
 			view.LatencyText(s.P90),
 			view.LatencyText(s.P99),
 		)
+
 		rows = append(rows, append([]ui.Cell{site}, figures...))
 	}
 
@@ -134,12 +136,14 @@ func showPaths(out *ui.Screen, title string, paths []traffic.PathTraffic, withSi
 		if withSite {
 			p.Path = p.Site + p.Path
 		}
+
 		figures := figureCells(
 			human.Number(p.Requests),
 			human.Number(p.Errors),
 			view.LatencyText(p.Mean),
 			view.LatencyText(p.Longest),
 		)
+
 		rows = append(rows, append(figures, ui.Cell{Text: p.Path}))
 	}
 

@@ -29,6 +29,7 @@ func printTimeouts(p *ui.Printer, rows []rules.Timeout) error {
 		if service == last {
 			service = ""
 		}
+
 		last = row.Service
 		cells = append(cells, []ui.Cell{
 			{Text: service},

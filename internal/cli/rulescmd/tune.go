@@ -57,12 +57,14 @@ func printTunes(p *ui.Printer, list rules.TuneList) error {
 		if tune.Value != tune.Default {
 			value.Style = ui.Yellow
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: tune.Name},
 			value,
 			{Text: strconv.Itoa(int(tune.Default)), Right: true},
 			{Text: tune.Range()},
 		})
+
 		notes = append(notes, tune.Meaning)
 	}
 

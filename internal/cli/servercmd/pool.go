@@ -80,8 +80,8 @@ func (s *pooledServer) load(ctx context.Context) (l serverLoad, err error) {
 				found = true
 				l.weight = server.Configured
 				l.cookie = l.cookie || pool.Cookie != ""
-				l.active = l.active + server.Active
-				l.requests = l.requests + server.Requests
+				l.active += server.Active
+				l.requests += server.Requests
 			}
 		}
 

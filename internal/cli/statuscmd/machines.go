@@ -133,6 +133,7 @@ func showPeers(out *ui.Screen, s *status.Snapshot) {
 		for _, r := range p.VRRP {
 			routers = append(routers, r.Name+" "+r.State)
 		}
+
 		state, figures, note := contactCells(s.At, p.Contact)
 		rows = append(rows, []ui.Cell{
 			{Text: p.Name, Style: ui.Bold},

@@ -54,6 +54,7 @@ func Pool(out *ui.Screen, s *status.Snapshot, v *status.VirtualStatus) {
 		if v.Sorry.Serves {
 			state = ui.Cell{Text: "serves", Style: ui.Yellow}
 		}
+
 		rows = append(rows, []ui.Cell{
 			{Text: v.Sorry.Name},
 			state,

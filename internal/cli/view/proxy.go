@@ -127,6 +127,7 @@ func proxyServerRow(now time.Time, s *upstream.ServerStatus) []ui.Cell {
 
 	active := ui.Cell{Text: fmt.Sprint(s.Active), Right: true}
 	requests := ui.Cell{Text: human.Number(s.Requests), Right: true}
+
 	return []ui.Cell{
 		row[nameCell],
 		row[stateCell],

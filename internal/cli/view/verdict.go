@@ -43,7 +43,7 @@ func Verdict(out *ui.Screen, s *status.Snapshot) {
 
 	if more := len(causes) - mostShown; more > 0 && !out.Wide {
 		causes = causes[:mostShown]
-		v.More = v.More + more
+		v.More += more
 	}
 
 	for _, p := range causes {
@@ -103,7 +103,7 @@ func WithProxies(s *status.Snapshot, proxies []local.Proxy) *status.Snapshot {
 		}
 
 		v.Problems = append(v.Problems, theirs.Problems...)
-		v.More = v.More + theirs.More
+		v.More += theirs.More
 	}
 
 	slices.SortStableFunc(v.Problems, problem.Compare)

@@ -90,7 +90,7 @@ func (q *quota) charge(ctx context.Context, data voter.Data, request int, stored
 		}
 
 		q.items[i] = u
-		q.total = q.total + growth
+		q.total += growth
 	}
 
 	return nil

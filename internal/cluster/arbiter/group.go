@@ -178,7 +178,8 @@ func verifyMotion(public ed25519.PublicKey, data []byte) (m Motion, ok bool) {
 		return Motion{}, false
 	}
 
-	signature, text := data[:ed25519.SignatureSize], data[ed25519.SignatureSize:]
+	signature := data[:ed25519.SignatureSize]
+	text := data[ed25519.SignatureSize:]
 	if !ed25519.Verify(public, text, signature) {
 		return Motion{}, false
 	}

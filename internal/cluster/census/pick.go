@@ -51,6 +51,7 @@ func Pick(r cluster.Roster, present map[string]Presence) []cluster.Machine {
 			_, there := present[m.ID]
 			return there
 		}
+
 		if i := slices.IndexFunc(candidates, isPresent); i > 0 {
 			return candidates[i : i+1]
 		}

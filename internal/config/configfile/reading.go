@@ -74,8 +74,8 @@ func (r *reading) Line(at syntax.Position, line string) error {
 		r.ids[strings.TrimPrefix(word[1:], "^")] = true
 	}
 
-	r.lines = r.lines + 1
-	r.bytes = r.bytes + len(line)
+	r.lines++
+	r.bytes += len(line)
 	switch {
 	case r.trusted == nil:
 	case r.lines > mostLines || r.bytes > mostBytes:

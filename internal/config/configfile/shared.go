@@ -80,7 +80,8 @@ func (e *Editor) Mask(text string) string {
 
 // ReadsAlike returns an error unless this director reads the same statements from both texts, with their includes.
 func (e *Editor) ReadsAlike(old, text string) error {
-	before, after := &reading{text: old}, &reading{text: text}
+	before := &reading{text: old}
+	after := &reading{text: text}
 	for _, r := range []*reading{before, after} {
 		if err := r.read(e.Loader.File, e.Loader.ID); err != nil {
 			return err

@@ -29,7 +29,7 @@ func MarkLeaving(vs *config.VirtualServer, verdicts []Verdict, machines []netip.
 
 			if w := weight(i); w == 0 || w <= spare {
 				verdicts[i].Leaving = true
-				spare = spare - w
+				spare -= w
 			}
 		}
 	}

@@ -59,7 +59,7 @@ func TakeOut(vs *config.VirtualServer, verdicts []Verdict, suspects []Suspect) {
 			v := &verdicts[s.Server]
 			v.Probed = v.Alive
 			v.Alive = false
-			sum = sum - w
+			sum -= w
 		}
 	}
 }

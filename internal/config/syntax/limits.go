@@ -33,8 +33,8 @@ func (r *reader) tooMany(limit int, what string) error {
 
 // spend counts a line, or a step in its expansion, and returns an error once a limit is exceeded.
 func (r *reader) spend(line string) error {
-	r.steps = r.steps + 1
-	r.expanded = r.expanded + len(line)
+	r.steps++
+	r.expanded += len(line)
 	switch {
 	case len(line) > maxLine:
 		return r.tooMany(maxLine>>20, "MiB in a line")

@@ -22,7 +22,7 @@ func sourceLines(text string) (all []sourceLine) {
 
 		if continues {
 			last := &all[len(all)-1]
-			last.text = last.text + line
+			last.text += line
 			last.code = last.code + "\n" + strings.TrimSpace(line)
 			continues = Continues(line)
 			continue

@@ -20,7 +20,9 @@ func (b *Builder) Finish(smtpAlert bool) Result {
 	if b.minGARP {
 		d.GARP = GARP{Repeat: 1, LowerRepeat: 1, RefreshRepeat: 1}
 	}
+
 	d.GARP = b.garp.or(d.GARP)
+
 	seen := map[vrid]string{}
 	names := map[string]bool{}
 	for _, i := range b.instances {
@@ -30,14 +32,17 @@ func (b *Builder) Finish(smtpAlert bool) Result {
 		names[i.Name] = true
 		b.finishInstance(i, seen)
 	}
+
 	b.nameVMACs()
 	b.dropScripts()
 	b.finishGroups()
 	b.finishTrackGroups()
 	b.finishTracked()
+
 	for _, i := range b.instances {
 		b.result.Instances = append(b.result.Instances, i.Instance)
 	}
+
 	b.ignoreDropped()
 
 	return b.result
@@ -102,6 +107,7 @@ func (b *Builder) resolveNoInterface(i *instanceBuild) {
 			b.Warn(i.At, "interface",
 				"%s has no interface: without one it needs unicast_src_ip, no link-local peer and no VMAC", i.Name)
 		}
+
 		return
 	}
 

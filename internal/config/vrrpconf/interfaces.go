@@ -29,12 +29,14 @@ func (b *Builder) WarnMissingInterfaces(has func(name string) bool) (warned bool
 			}
 		}
 	}
+
 	severity := syntax.Warning
 	format := "this machine has no interface %s: correct the name, or set dynamic_interfaces if it comes later"
 	if defaults(b).DynamicInterfaces {
 		severity = syntax.Note
 		format = "this machine has no interface %s yet"
 	}
+
 	for _, use := range b.interfaces {
 		if _, known := there[use.name]; !known {
 			there[use.name] = has(use.name)

@@ -138,6 +138,7 @@ func (b *Builder) sharesNumber(i *instanceBuild, base string) bool {
 		if other == i && base == i.Interface {
 			return false
 		}
+
 		sameNumber := other.HasVMAC() && other.VRID == i.VRID
 		if sameNumber && (other != i || i.VMAC.Name == "") {
 			return true

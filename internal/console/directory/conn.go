@@ -32,6 +32,7 @@ func (s *settings) withServer(ctx context.Context, server string, use func(*conn
 	if err != nil {
 		return fmt.Errorf("ca_file: %w", err)
 	}
+
 	port := cmp.Or(u.Port(), map[string]string{"ldap": "389", "ldaps": "636"}[u.Scheme])
 	socket, err := (&net.Dialer{Timeout: s.timeout}).DialContext(ctx, "tcp", net.JoinHostPort(u.Hostname(), port))
 	if err != nil {
@@ -50,17 +51,21 @@ func (s *settings) withServer(ctx context.Context, server string, use func(*conn
 	} else {
 		c.client = ldap.NewConn(socket, false)
 	}
+
 	c.client.SetTimeout(s.timeout)
 	c.client.Start()
 	defer c.client.Close()
+
 	if u.Scheme == "ldap" {
 		if err := c.request(func() error { return c.client.StartTLS(trust) }); err != nil {
 			return fmt.Errorf("StartTLS: %w", err)
 		}
 	}
+
 	if err := c.bindToSearch(); err != nil {
 		return err
 	}
+
 	return use(c)
 }
 

@@ -49,5 +49,6 @@ func endedBy(e *ldap.Entry, now time.Time) string {
 			return end.attribute
 		}
 	}
+
 	return ""
 }

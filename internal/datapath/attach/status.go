@@ -34,20 +34,25 @@ func addInterfaces(f pins.Folder, s *Status) error {
 		s.Interfaces, err = f.XDPInterfaces()
 		return err
 	}
+
 	devices, attached, err := ReadHooks(f)
 	if err != nil {
 		return err
 	}
+
 	s.Interfaces = attached.interfaces(devices)
 	s.OtherVLANs = otherVLANs(attached, devices)
+
 	r, _, err := readRoster(f, devices, attached)
 	if err != nil {
 		return err
 	}
+
 	r = r.followed(devices, attached)
 	s.Missing = r.missing(devices)
 	s.LRO = namesWithLRO(devices, attached)
 	s.addUnattached(r, attached, devices)
+
 	if err := addAdvice(f, s.Interfaces, attached, devices); err != nil {
 		return err
 	}
@@ -61,6 +66,7 @@ func addInterfaces(f pins.Folder, s *Status) error {
 			return err
 		}
 	}
+
 	local, err := pins.FindTC(localHook.on(pins.Loopback), f.Pin(localHook.pin(pins.Loopback.Index)))
 	s.Loopback = local.Attached && devices.ByIndex[pins.Loopback.Index].Attrs().Flags&net.FlagUp != 0
 	return err

@@ -50,26 +50,34 @@ func TakeSurvey(f pins.Folder, doors *ebpf.Map, n Needs, services ServicesFunc) 
 	if s.Devices, err = pins.ReadDevices(); err != nil {
 		return nil, err
 	}
+
 	recorded, err := pins.ReadUint32Map(doors)
 	if err != nil {
 		return nil, err
 	}
+
 	s.Actual = existingHooks(recorded, s.Devices)
+
 	before, stored, err := readRoster(f, s.Devices, s.Actual)
 	if err != nil {
 		return nil, err
 	}
+
 	if s.lost, s.Links, err = FindLost(f, s.Actual); err != nil {
 		return nil, err
 	}
+
 	if s.Devices.ByIndex[pins.Loopback.Index].Attrs().Flags&net.FlagUp == 0 {
 		s.lost = append(s.lost, pins.Loopback.Index)
 	}
+
 	s.roster = before.followed(s.Devices, s.Actual)
 	s.NewIndexes = before.newIndexes(s.Devices)
+
 	if err := s.chooseHooks(services, n.Interfaces); err != nil {
 		return nil, err
 	}
+
 	s.Desired, s.excess = s.Desired.limited(s.Actual)
 	if !n.MayReset {
 		s.Desired = s.Desired.WithoutResets(s.Devices)

@@ -107,8 +107,10 @@ func (w *Wiring) connectXDP() error {
 		case taken && !i.Asked:
 			// Another program has XDP. The user did not choose that hook, so fall back to TC.
 			w.Hooks[i.Index] = pins.XDPTaken
+
 		case taken:
 			return err
+
 		case refused:
 			w.Hooks[i.Index] = pins.DriverRefused
 			w.Warnings = append(w.Warnings, err.Error()+"; it uses TC")
@@ -117,6 +119,7 @@ func (w *Wiring) connectXDP() error {
 			if err := editCardNotes(w.Folder, note); err != nil {
 				w.Warnings = append(w.Warnings, err.Error())
 			}
+
 		case err != nil:
 			return fmt.Errorf("attach to %s at XDP: %w", i.Name, err)
 		}

@@ -14,9 +14,11 @@ func ReadUint32Map(m *ebpf.Map) (map[uint32]uint32, error) {
 	for entries.Next(&key, &value) {
 		all[key] = value
 	}
+
 	if err := entries.Err(); err != nil {
 		return nil, fmt.Errorf("read map %s: %w", m, err)
 	}
+
 	return all, nil
 }
 
@@ -28,6 +30,7 @@ func WriteUint32Map(m *ebpf.Map, want map[uint32]uint32) error {
 			err = m.Delete(key)
 		}
 	}
+
 	for key, value := range want {
 		if have[key] != value && err == nil {
 			err = m.Put(key, value)
@@ -36,5 +39,6 @@ func WriteUint32Map(m *ebpf.Map, want map[uint32]uint32) error {
 	if err != nil {
 		return fmt.Errorf("write map %s: %w", m, err)
 	}
+
 	return nil
 }

@@ -14,8 +14,10 @@ func WriteState(path string, v any) error {
 	if err != nil {
 		return err
 	}
+
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
+
 	return atomicfile.Write(path, text, 0o600)
 }

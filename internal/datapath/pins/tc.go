@@ -63,11 +63,13 @@ func attachTCX(h TCHook, pin string) error {
 	} else if h.First {
 		options.Anchor = link.Head()
 	}
+
 	l, err := link.AttachTCX(options)
 	if err != nil {
 		return err
 	}
 	defer l.Close() // the pin keeps it; without a pin this detaches
+
 	return l.Pin(pin)
 }
 

@@ -30,6 +30,7 @@ func (r *recipe) retire(m site.Machine) plan.Plan {
 		t.Done = "if " + isNoMember + "; then exit 0; fi\n" + t.Done
 		tasks = append(tasks, on(self, t)...)
 	}
+
 	if m.Has(site.Database) {
 		add(plan.Task{
 			Title:  "hand the database over to " + r.primary.Name,
@@ -38,6 +39,7 @@ func (r *recipe) retire(m site.Machine) plan.Plan {
 			Script: fmt.Sprintf("drover %s switchover --to %s\n", r.Engine(), quote(r.primary.Name)),
 		})
 	}
+
 	if m.Has(site.Web) || m.Has(site.Database) {
 		add(plan.Task{
 			Title:  "let its connections end",
@@ -55,6 +57,7 @@ func (r *recipe) retire(m site.Machine) plan.Plan {
 			})
 		}
 	}
+
 	if m.Has(site.Director) {
 		add(handOverVIPs())
 		add(plan.Task{
@@ -72,10 +75,12 @@ func (r *recipe) retire(m site.Machine) plan.Plan {
 			Script: "drover " + r.Engine() + " alone\n",
 		})
 	}
+
 	last = append(last,
 		plan.Task{Title: "leave the cluster", Done: isNoMember, Retry: settleTime, Script: "drover cluster leave\n"},
 		plan.Task{Title: "stop Drover, and keep the data", Done: "false", Script: r.render("retire.sh", m)},
 	)
+
 	return plan.Plan{
 		{Title: "Take " + m.Name + " out of service", Tasks: tasks},
 		{Title: "Take " + m.Name + " out of the pools", Rolling: true, Tasks: r.leaveOutOfPools(m, "")},

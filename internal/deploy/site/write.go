@@ -48,6 +48,7 @@ func (s Site) Create(name string) error {
 func (s Site) Text() string {
 	var b strings.Builder
 	b.WriteString("# The site, for \"drover deploy apply\". This file holds no secret.\n# All keywords: docs/reference/site-keywords.md\n\n")
+
 	line := func(keyword, value, comment string) {
 		text := keyword + " " + quote(value)
 		if comment != "" {
@@ -55,6 +56,7 @@ func (s Site) Text() string {
 		}
 		b.WriteString(text + "\n")
 	}
+
 	optional := func(keyword, value, example, comment string) {
 		if value == "" {
 			keyword = "# " + keyword
@@ -68,30 +70,38 @@ func (s Site) Text() string {
 		line("writer_vip", s.WriterVIP.String(), "leads to the primary database")
 		line("reader_vip", s.ReaderVIP.String(), "leads to the replicas")
 	}
+
 	line("router_id", fmt.Sprint(s.RouterID), "for VRRP: unique on the segment")
 	if s.Closed {
 		line("other_ports", "closed", "visitors reach only the site's ports on the VIPs")
 	}
+
 	for _, network := range s.DatabaseClients {
 		line("database_clients", network.String(), "")
 	}
+
 	if s.Closed && s.WriterVIP.IsValid() {
 		line("# database_clients", "198.51.100.0/24", "may use the database's VIPs too")
 	}
+
 	b.WriteString("\n")
 	line("app", string(s.App), "wordpress, shop, folder, existing or none")
+
 	if s.From.IsValid() {
 		line("from", s.From.String(), "its files and databases become the site's")
 	}
 	if s.Folder != "" {
 		line("folder", s.Folder, "")
 	}
+
 	for _, port := range s.Ports {
 		line("port", fmt.Sprint(port), "")
 	}
+
 	for _, server := range s.Servers {
 		line("server", server.String(), "deploy never logs in here")
 	}
+
 	if s.App != None {
 		line("web_server", s.WebServer, "apache, nginx or drover")
 		optional("domain", s.Domain, "www.example.org", "point it to the VIP")
@@ -111,22 +121,28 @@ func (s Site) Text() string {
 			optional("append_only", s.AppendOnlyText(), "30d", "keeps the servers from erasing their backups")
 		}
 	}
+
 	if s.Persistence > 0 {
 		line("persistence", fmt.Sprint(int(s.Persistence.Seconds())), "seconds that a visitor stays on one server")
 	}
+
 	for _, file := range s.Packages {
 		line("package", file, "")
 	}
+
 	for _, file := range s.Keep {
 		line("keep", file, "")
 	}
+
 	b.WriteString(`
 # Add, change or delete a line, and apply again. "machine ADDRESS" is enough.
 # Roles: director, web, database, backup (stores the backups), witness.
 `)
+
 	for _, m := range s.Machines {
 		b.WriteString(m.line() + "\n")
 	}
+
 	return b.String()
 }
 

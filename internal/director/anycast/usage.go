@@ -76,8 +76,8 @@ func (u *usage) count(now time.Time, offers []offer, services []lvs.ServiceState
 		s.packets += services[i].Stats.InPkts
 
 		for _, d := range services[i].Destinations {
-			s.open = s.open + int(d.ActiveConns)
-			s.closed = s.closed + int(d.InactConns)
+			s.open += int(d.ActiveConns)
+			s.closed += int(d.InactConns)
 		}
 
 		sums[vip] = s

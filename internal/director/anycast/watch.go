@@ -105,14 +105,17 @@ func (w *Watch) poll(ctx context.Context, u *usage, local *localUsage, c *config
 	if err != nil {
 		return nil //nolint:nilerr // the doctor reports a data path that can't be read; the last result stands
 	}
+
 	now := time.Now()
 	bgp := bgpconf.Of(c)
 	peers, known := w.peers()
 	s := site{peers: peers, alone: peers == 0 && (known || bgp.GracefulRestart > 0), standby: bgp.MED != nil}
+
 	u.count(now, w.offers(), services)
 	if c.Drover.NoProbes {
 		u.trails = nil
 	}
+
 	if due := u.due(now); len(due) > 0 {
 		results, err := w.trace(ctx, due, s.alone)
 		if err != nil {
@@ -123,12 +126,14 @@ func (w *Watch) poll(ctx context.Context, u *usage, local *localUsage, c *config
 			u.note(now, o, results[o], s)
 		}
 	}
+
 	w.unused.Store(new(u.unused(now, s)))
 
 	var offers []offer
 	if !c.Drover.NoProbes {
 		offers = w.localOffers()
 	}
+
 	local.count(now, offers, services)
 	return w.traceLocal(ctx, now, local, services)
 }

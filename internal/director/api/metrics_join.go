@@ -27,6 +27,7 @@ func collectServerInfo(gauge func(*prometheus.Desc, float64, ...string), v *stat
 			if !translates && !keepsFilePort { // DR and TUN keep the service's port
 				server = netip.AddrPortFrom(server.Addr(), key.Addr.Port())
 			}
+
 			gauge(serverInfo, 1, v.Name, rs.Name, key.Text(), server.String())
 		}
 	}

@@ -90,6 +90,7 @@ func (o *OverrideRequest) auditText() string {
 	if o.Clear {
 		did = append(did, "cleared the override of")
 	}
+
 	if o.Disabled != nil {
 		verb := "enabled"
 		if *o.Disabled {
@@ -97,6 +98,7 @@ func (o *OverrideRequest) auditText() string {
 		}
 		did = append(did, verb)
 	}
+
 	if o.Weight != nil {
 		did = append(did, fmt.Sprintf("gave weight %d to", *o.Weight))
 	}

@@ -49,9 +49,11 @@ func (h *history) due(now time.Time) bool {
 func (h *history) record(now time.Time, view *View, loads []status.Load) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+
 	if h.began.IsZero() {
 		h.began = now
 	}
+
 	n := h.stepAt(now)
 	elapsed := now.Sub(h.at)
 	maps.DeleteFunc(h.rings, func(_ Subject, r *ring) bool { return n-r.seen >= steps || h.full && r.seen < h.last })
@@ -63,6 +65,7 @@ func (h *history) record(now time.Time, view *View, loads []status.Load) {
 			r.put(n, point{l.CPU, l.Memory, l.Received, l.Sent})
 		}
 	}
+
 	total := point{float64(view.Total.Active)} // sum the services' rates, because the total's counters fall when a service is removed
 	for name, service := range view.Services {
 		p := h.count(Subject{Service: name}, &service.Traffic, n, elapsed)
@@ -70,15 +73,18 @@ func (h *history) record(now time.Time, view *View, loads []status.Load) {
 			total[i] += p[i]
 		}
 	}
+
 	if all.counted && view.TrafficError == "" && !h.full {
 		all.put(n, total)
 	}
+
 	all.counted = view.TrafficError == ""
 	for name, service := range view.Services {
 		for server, t := range service.Servers {
 			h.count(Subject{Service: name, Server: server}, t, n, elapsed)
 		}
 	}
+
 	h.at = now
 	h.last = n
 }

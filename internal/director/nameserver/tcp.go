@@ -94,7 +94,7 @@ func (c *connections) add(conn io.Closer, from netip.Addr) {
 	oldest := 0
 	for i, other := range slices.Backward(c.open) {
 		if other.network == network {
-			same = same + 1
+			same++
 			oldest = i
 		}
 	}

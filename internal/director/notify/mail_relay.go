@@ -108,7 +108,7 @@ func (r *relay) transfer(client *smtp.Client, g *config.Global, batch []*notice)
 		reply, answered := errors.AsType[*textproto.Error](err)
 		switch {
 		case err == nil:
-			accepted = accepted + 1
+			accepted++
 			served = append(served, to)
 			outcomes[to] = nil
 		case !answered:

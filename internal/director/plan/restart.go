@@ -85,6 +85,7 @@ func (r *Restart) predecessor(in *vrrpconf.Instance) (found status.RouterStatus)
 		if s.Name == in.Name {
 			return s
 		}
+
 		hasVIP := func(v vrrpconf.VIP) bool { return slices.Contains(s.Addresses, v.Prefix.Addr()) }
 		if slices.ContainsFunc(in.VIPs, hasVIP) {
 			found = s
@@ -197,7 +198,7 @@ func (r *Restart) Untried(c *config.Config, f *status.Forecast) {
 		for j, s := range f.Pools[i].Servers {
 			if s.Untried {
 				first = cmp.Or(first, c.VirtualServers[i].RealServers[j].At)
-				n = n + 1
+				n++
 			}
 		}
 	}

@@ -32,6 +32,7 @@ func (p *poolState) loadTargets() []status.LoadTarget {
 			Address: p.vs.RealServers[i].Destination.Addr.Addr(),
 			Fixed:   p.verdicts[i].Override.Weight != nil,
 		}
+
 		if s.Alive && !p.state.Sorry {
 			targets[i].Weight = s.Weight
 		}

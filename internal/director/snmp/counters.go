@@ -124,9 +124,9 @@ func (c *counterCache) fillReal(row agentx.Row, v *config.VirtualServer, r *conf
 
 		if d := cmp.Or(c.servers[keyOf(key, &r.Destination)], c.servers[keyOf(key, &to)]); d != nil {
 			sum.add(&d.Stats)
-			open = open + d.ActiveConns
-			inactive = inactive + d.InactConns
-			persistent = persistent + d.PersistConns
+			open += d.ActiveConns
+			inactive += d.InactConns
+			persistent += d.PersistConns
 		}
 	}
 

@@ -14,6 +14,7 @@ func (j *judge) alarm(r *status.RouterStatus, a *status.AlarmStatus) {
 	values := routerValues(r, strings.TrimPrefix(a.What, "two are MASTER, "))
 	if m := a.Mismatch; m.Setting != "" {
 		maps.Copy(values, problem.MismatchValues(m, r.VRID))
+
 		if m.Foreign {
 			code = problem.RouterIDTaken
 		} else {

@@ -71,19 +71,23 @@ func (r registry) services(ctx context.Context, res *resolver) (l discovery.List
 	if err != nil {
 		return l, err
 	}
+
 	var records []*dns.SRV
 	for _, rr := range res.answers(reply.Answer, r.Name) {
 		if srv, ok := rr.(*dns.SRV); ok && srv.Target != "." { // "." says that there is no such service
 			records = append(records, srv)
 		}
 	}
+
 	if len(records) == 0 {
 		return l, nil
 	}
+
 	addresses := make([][]netip.Addr, len(records))
 	failures := make([]error, len(records))
 	var lookups errgroup.Group
 	lookups.SetLimit(parallelLookups)
+
 	var total atomic.Int64 // each of thousands of targets can have thousands of addresses
 	for i, srv := range records {
 		lookups.Go(func() error {
@@ -94,6 +98,7 @@ func (r registry) services(ctx context.Context, res *resolver) (l discovery.List
 			return nil
 		})
 	}
+
 	_ = lookups.Wait() // the errors are in failures
 	if total.Load() > discovery.MaxRecords {
 		return l, fmt.Errorf("%s: %w", r.Name, discovery.ErrTooMany)
@@ -121,5 +126,6 @@ func (r registry) services(ctx context.Context, res *resolver) (l discovery.List
 			})
 		}
 	}
+
 	return l, nil
 }

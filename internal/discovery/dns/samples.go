@@ -70,13 +70,13 @@ func (s *samples) count(servers []discovery.Server, now time.Time, ttl time.Dura
 	}
 
 	if added || !sameLength || !now.Before(s.expires) {
-		s.answers = s.answers + 1
+		s.answers++
 		s.length = len(servers)
 		s.expires = now.Add(ttl)
 	}
 
 	if sameLength && returned {
-		s.swaps = s.swaps + 1
+		s.swaps++
 		s.lastSwap = s.answers
 	} else if s.answers-s.lastSwap >= window {
 		s.swaps = 0

@@ -127,7 +127,7 @@ func poolsOf(r *Report, c *config.Config, services []lvs.ServiceState, results m
 		for k := range v.RealServers {
 			server := serverOf(&v.RealServers[k], loaded, results)
 			skipped += len(v.RealServers[k].Checks) - len(server.Checks)
-			pool.Sum = pool.Sum + int(server.Weight)
+			pool.Sum += int(server.Weight)
 			pool.Servers = append(pool.Servers, server)
 		}
 

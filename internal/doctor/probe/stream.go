@@ -82,7 +82,7 @@ func (s *stream) take(t *layers.TCP) {
 			s.received = append(s.received, t.Payload[known:]...)
 			s.expected = t.Seq + uint32(len(t.Payload))
 			if t.FIN {
-				s.expected = s.expected + 1
+				s.expected++
 				s.err = io.EOF
 			}
 		}

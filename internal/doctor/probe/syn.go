@@ -198,6 +198,7 @@ func rejectsTunnel(protocol, kind, code uint8) bool {
 		return kind == layers.ICMPv4TypeDestinationUnreachable &&
 			(code == layers.ICMPv4CodeProtocol || code == layers.ICMPv4CodePort)
 	}
+
 	unknownProtocol := kind == layers.ICMPv6TypeParameterProblem && code == layers.ICMPv6CodeUnrecognizedNextHeader
 	closedPort := kind == layers.ICMPv6TypeDestinationUnreachable && code == layers.ICMPv6CodePortUnreachable
 	return unknownProtocol || closedPort

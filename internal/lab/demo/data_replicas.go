@@ -38,16 +38,19 @@ func (s *dataStage) findAndRepair(ctx context.Context) {
 	const price = "SELECT cents FROM shop.prices WHERE id=42"
 	s.heading("A primary on " + origin + " with two replicas. A row is changed on one replica")
 	s.show(Waiting{Text: "setting up replication"})
+
 	for _, node := range lab.Servers {
 		if s.err == nil {
 			s.err = s.startReplication(ctx, node)
 		}
 	}
+
 	s.queryOn(ctx, origin, "CREATE DATABASE shop")
 	s.queryOn(ctx, origin, "CREATE TABLE shop.prices (id INT PRIMARY KEY, cents INT)")
 	s.queryOn(ctx, origin, "INSERT shop.prices SELECT seq, 300 FROM shop.seq_1_to_1000")
 	s.mariadb(ctx, origin, "verify")
 	s.queryOn(ctx, "rs3", "SET sql_log_bin=0; UPDATE shop.prices SET cents=1 WHERE id=42")
+
 	found := s.mariadb(ctx, origin, "verify || echo exit status $?")
 	s.check("verify finds the changed row", "true", fmt.Sprint(strings.Contains(found, "row: id=42")), "on rs3")
 

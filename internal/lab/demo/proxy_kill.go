@@ -46,7 +46,7 @@ func (c *crowd) count(p page, err error) {
 		t = &c.after
 	}
 	if err != nil {
-		t.failed = t.failed + 1
+		t.failed++
 		t.reason = err.Error()
 	} else {
 		t.servers[p.server]++

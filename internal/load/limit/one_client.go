@@ -33,6 +33,7 @@ func allowForPinning(b *Bottleneck, m *site.Measurement) {
 	if b.Known() && b.Role != site.RoleWeb && b.Role != site.RoleBoth {
 		return
 	}
+
 	b.OneClient = true
 	b.Advice = "Only one server got the load. To measure the site, test from several clients at once, or without " + m.PinnedBy + "."
 }

@@ -34,10 +34,12 @@ func (r *Report) Curve() (lines []string) {
 	if len(steps) < 2 {
 		return nil
 	}
+
 	values := []float64{float64(r.Target.Latency)}
 	for _, s := range steps {
 		values = append(values, float64(s.Latency.P99))
 	}
+
 	x := linearAxis(float64(steps[len(steps)-1].Rate))
 	y := latencyAxis(values...)
 	decades := len(y.ticks) - 1
@@ -47,16 +49,20 @@ func (r *Report) Curve() (lines []string) {
 
 	grid := make([][]byte, top+1)
 	labels := make([]string, top+1)
+
 	for i := range grid {
 		grid[i] = bytes.Repeat([]byte{' '}, curveColumns)
 	}
+
 	put := func(column int, row float64, c byte) { grid[int(math.Round(row))][column] = c }
 	for _, tick := range y.ticks {
 		labels[int(math.Round(row(tick)))] = y.label(tick)
 	}
+
 	for c := 0; c < curveColumns && r.Target.Latency > 0; c += 2 {
 		put(c, row(values[0]), '-')
 	}
+
 	for i := 1; i < len(steps); i++ {
 		c0 := column(float64(steps[i-1].Rate))
 		c1 := column(float64(steps[i].Rate))
@@ -68,6 +74,7 @@ func (r *Report) Curve() (lines []string) {
 			put(c0+int(math.Round(part*float64(c1-c0))), r0+part*(r1-r0), '.')
 		}
 	}
+
 	for i, s := range steps {
 		mark := byte('x')
 		if s.Held() {
@@ -81,11 +88,13 @@ func (r *Report) Curve() (lines []string) {
 	for i, cells := range slices.Backward(grid) {
 		lines = append(lines, strings.TrimRight(fmt.Sprintf("%*s |%s", labelColumns, labels[i], cells), " "))
 	}
+
 	ruler := bytes.Repeat([]byte{'-'}, curveColumns)
 	numbers := ""
 	for _, tick := range x.ticks {
 		ruler[column(tick)] = '+'
 		numbers = fmt.Sprintf("%-*s%s", labelColumns+2+column(tick)-len(x.label(tick))/2, numbers, x.label(tick))
 	}
+
 	return append(lines, fmt.Sprintf("%*s  %s", labelColumns, "", ruler), numbers)
 }

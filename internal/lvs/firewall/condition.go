@@ -143,6 +143,7 @@ func (c condition) tests(f field) bool {
 	if c.field != anyOf || len(c.alternatives) == 0 {
 		return false
 	}
+
 	return slices.ContainsFunc(c.alternatives[0], func(part condition) bool { return part.field == f })
 }
 

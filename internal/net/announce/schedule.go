@@ -130,7 +130,7 @@ func (k *Manager) announceNow(h *router, t *announcement, now time.Time) (more b
 		err := k.options.Kernel.Announce(a)
 		if errors.Is(err, errQueueFull) && t.waits < maxQueueWaits {
 			t.at = now.Add(time.Millisecond)
-			t.waits = t.waits + 1
+			t.waits++
 			return true
 		}
 

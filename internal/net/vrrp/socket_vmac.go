@@ -78,6 +78,7 @@ func (s *VMACSocket) frame(payload []byte, source, to netip.Addr, group MAC) ([]
 		b = append(b, Protocol, maxTTL)
 		b = append(b, source.AsSlice()...)
 		b = append(b, to.AsSlice()...)
+
 		return append(b, payload...), nil
 	}
 

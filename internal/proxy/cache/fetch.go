@@ -145,8 +145,10 @@ func (f *fetch) pass(status int) {
 			if e.body == nil { // The entry is an earlier marker.
 				return e.audience == f.visitor
 			}
+
 			return f.visitor == anonymous || e == f.stale
 		})
+
 		c.add(marker)
 	}
 

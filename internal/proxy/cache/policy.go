@@ -55,6 +55,7 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 		date = now
 		e.header.Set("Date", message.Date())
 	}
+
 	// The whole seconds of Date make each response seem up to a second old.
 	e.born = now.Add(-max(min(now.Sub(date), longest)-time.Second, statedAge(e.header)+now.Sub(sent)))
 
@@ -63,12 +64,14 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 	if !ok || !storable(e.status, e.header, d) || intercepts(r, e.status) {
 		return false
 	}
+
 	lifetime := statedLifetime(e.header, d, date)
 	static := e.status == http.StatusOK && isStatic(e.header.Get("Content-Type"))
 	e.audience = audienceOf(d, lifetime, static)
 	if r.identity() > e.audience {
 		return false
 	}
+
 	if lifetime == unset {
 		lifetime = r.Actions.Cache.LifetimeOf(e.status)
 		if lifetime == 0 {
@@ -79,9 +82,11 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 			e.audience = max(e.audience, known) // an anonymous visitor got it, and browsers send their cookies with everything
 		}
 	}
+
 	e.lifetime = lifetime
 	e.selecting = r.selecting(vary)
 	e.mustRevalidate = d.mustRevalidate
+
 	return e.fresh(now) || e.hasValidator()
 }
 

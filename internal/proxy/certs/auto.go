@@ -140,7 +140,7 @@ func (a *auto) fail(directory string, err error, now time.Time) failure {
 
 	var limit time.Duration
 	f.Reason, f.Refused, limit = explain(err, now)
-	f.Count = f.Count + 1
+	f.Count++
 	f.Last = now
 	f.Limited = limit > 0
 	f.Retry = now.Add(max(wait, min(limit, longestLimit)))

@@ -47,6 +47,7 @@ func InOtherCase(c model.Condition) bool {
 	case model.Host, model.Scheme:
 		return text != strings.ToLower(text)
 	}
+
 	return false
 }
 

@@ -78,8 +78,8 @@ func cut(err error) error {
 func (c *Conn) readOutput(p []byte) (n int) {
 	for n < len(p) && c.advance(n == 0) {
 		m, err := c.in.Read(p[n:min(len(p), n+c.stdout)])
-		n = n + m
-		c.stdout = c.stdout - m
+		n += m
+		c.stdout -= m
 		c.end = cut(err)
 	}
 

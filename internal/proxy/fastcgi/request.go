@@ -55,7 +55,7 @@ func (c *Conn) sendBody(b []byte, body io.Reader, size int64) error {
 				return err
 			}
 			b = b[:len(b)+n]
-			size = size - int64(n)
+			size -= int64(n)
 		}
 
 		if size == 0 {

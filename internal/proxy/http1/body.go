@@ -72,7 +72,7 @@ func (c *Conn) Splice(w Sink, writeTimeout time.Duration, gauge *tcp.Gauge) erro
 
 		n, err := w.ReadFrom(piece)
 		start := now
-		c.Left = c.Left - n
+		c.Left -= n
 		now = time.Now()
 		if n > 0 {
 			progress = now

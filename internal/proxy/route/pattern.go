@@ -125,7 +125,7 @@ func (p *pattern) match(text string) bool {
 		case len(left) == 0:
 		case !left[0].star:
 			if size := left[0].take(text, p.fold); size > 0 {
-				next = next + 1
+				next++
 				text = text[size:]
 				continue
 			}
@@ -161,6 +161,7 @@ func (t *token) take(text string, fold bool) int {
 		if text[:n] == t.literal || fold && equalFold(text[:n], t.literal) {
 			return n
 		}
+
 		return 0
 	}
 

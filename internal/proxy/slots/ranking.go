@@ -90,7 +90,7 @@ func (l *Limiter) nextVictim(now time.Time) *Slot {
 		case r.spared[c.source] < (l.limit+1)/2 && c.slot.conn.Sending(): // or a client that never reads could keep all slots
 			r.spared[c.source]++
 		default:
-			r.budget = r.budget - 1
+			r.budget--
 			r.candidates = r.candidates[1:]
 			return c.slot
 		}

@@ -73,8 +73,8 @@ func (b *Buffer) Write(p []byte) (written int, err error) {
 			n, err = b.file.WriteAt(part, last.offset+at)
 		}
 
-		written = written + n
-		b.size = b.size + int64(n)
+		written += n
+		b.size += int64(n)
 	}
 
 	return written, err
@@ -119,7 +119,7 @@ func (b *Buffer) growFile() (err error) {
 	}
 
 	b.spare = append(b.spare, b.fileSize)
-	b.fileSize = b.fileSize + blockSize
+	b.fileSize += blockSize
 	return nil
 }
 
@@ -153,8 +153,8 @@ func (b *Buffer) readAt(p []byte, offset int64) (read int, err error) {
 			}
 		}
 
-		read = read + n
-		offset = offset + int64(n)
+		read += n
+		offset += int64(n)
 	}
 
 	return read, err
@@ -166,8 +166,8 @@ func (b *Buffer) Read(p []byte) (int, error) {
 	defer b.mu.Unlock()
 
 	n, err := b.readAt(p, 0)
-	b.start = b.start + int64(n)
-	b.size = b.size - int64(n)
+	b.start += int64(n)
+	b.size -= int64(n)
 
 	for b.start >= blockSize {
 		b.dropFirst()

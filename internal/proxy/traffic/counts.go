@@ -116,7 +116,7 @@ func (c *counts[N]) quantile(q float64) float64 {
 		if rank <= n {
 			return lower + (bound.Seconds()-lower)*rank/n
 		}
-		rank = rank - n
+		rank -= n
 		lower = bound.Seconds()
 	}
 

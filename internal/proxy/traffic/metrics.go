@@ -83,8 +83,8 @@ func (s *site) addTotals(sum *activity) {
 	}
 
 	merge(&sum.total, &s.total)
-	sum.seconds = sum.seconds + s.seconds
-	sum.retries = sum.retries + s.retries
+	sum.seconds += s.seconds
+	sum.retries += s.retries
 
 	for i, n := range s.cache {
 		sum.cache[i] += n

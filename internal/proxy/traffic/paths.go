@@ -79,7 +79,7 @@ func (t *pathTable) add(site uint32, path string, s *sample) {
 	set.scores[i] += weight
 	c := &set.entries[i].periods[0]
 	c.requests++
-	c.sum = c.sum + s.latency
+	c.sum += s.latency
 	c.longest = max(c.longest, s.latency)
 
 	if s.class == class5xx {

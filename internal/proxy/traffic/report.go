@@ -176,7 +176,7 @@ func (m *Meter) Report(at time.Time, q Query) *Report {
 			sum, _ := s.recent(now)
 			merge(&all, &sum)
 			names[s.id] = s.name
-			r.Requests = r.Requests + s.total.requests()
+			r.Requests += s.total.requests()
 
 			for i := range r.History {
 				minute := s.history[(first+i)%historyMinutes]

@@ -35,8 +35,8 @@ func (b *budget) retry(now time.Time) bool {
 	retries := 0
 	for _, s := range b {
 		if age := current.at - s.at; age >= 0 && age < budgetSeconds {
-			requests = requests + s.requests
-			retries = retries + s.retries
+			requests += s.requests
+			retries += s.retries
 		}
 	}
 

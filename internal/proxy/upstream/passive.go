@@ -100,7 +100,7 @@ func (s *Server) Fail(began time.Time, fault string) {
 	}
 
 	s.suspect.Store(true)
-	s.streak = s.streak + 1
+	s.streak++
 	s.fault = fault
 
 	if p.Config().Passive == nil {

@@ -109,6 +109,7 @@ func (s *Set) Set(pools []model.Pool) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
+
 	old := s.pools
 	byName := make(map[string]*Pool, len(pools))
 	s.pools = make([]*Pool, len(pools))
@@ -122,12 +123,14 @@ func (s *Set) Set(pools []model.Pool) {
 		s.pools[i] = p
 		byName[p.name] = p
 	}
+
 	s.keepNames(hosts, found)
 	s.rebuild()
 	s.started = true
 	s.options.Memory = Memory{} // it describes only the first servers
 	s.previous.Store(s.byName.Load())
 	s.byName.Store(&byName)
+
 	for _, p := range old {
 		if byName[p.name] == nil {
 			for _, server := range p.all {

@@ -56,7 +56,7 @@ func (p Policy) openFrom(at int, path string, flags int, mode os.FileMode) (*os.
 		case links == maxLinks:
 			return nil, unix.ELOOP
 		default:
-			links = links + 1
+			links++
 			rest = append(steps(target), rest...)
 		}
 	}

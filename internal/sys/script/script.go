@@ -70,6 +70,7 @@ func Run(ctx context.Context, c Command) (Exit, error) {
 	if err != nil {
 		return Exit{}, err
 	}
+
 	cmd, err := c.start(func(cmd *exec.Cmd) {
 		cmd.Dir = "/"
 		cmd.Stdout = output.writer
@@ -90,21 +91,26 @@ func Run(ctx context.Context, c Command) (Exit, error) {
 	ended := make(chan struct{})
 	stopped := make(chan bool, 1)
 	go func() { stopped <- killOnCancel(ctx, cmd.Process.Pid, ended) }()
+
 	waitErr := cmd.Wait()
 	close(ended)
+
 	exit := Exit{Status: cmd.ProcessState.ExitCode(), TimedOut: <-stopped, Output: output.finish()}
 	if status, ok := cmd.ProcessState.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		exit.Signal = status.Signal().String()
 	}
+
 	if exit.Status > 0 {
 		if err := Check(c.Args[0]); err != nil {
 			exit.Flaw = err.Error()
 		}
 	}
+
 	var e *exec.ExitError
 	if waitErr != nil && !errors.As(waitErr, &e) {
 		return exit, waitErr
 	}
+
 	return exit, nil
 }
 

@@ -65,7 +65,7 @@ func (h *hasher) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0; {
 		n := min(int64(len(rest)), h.block-h.size%h.block)
 		h.sum.Write(rest[:n])
-		h.size = h.size + n
+		h.size += n
 		rest = rest[n:]
 
 		if h.size%h.block == 0 {

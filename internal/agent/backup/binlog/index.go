@@ -144,6 +144,7 @@ func (p Path) Filters(to time.Time) (all []mariadb.LogFilter) {
 			all = append(all, l.Filter)
 		}
 	}
+
 	return all
 }
 

@@ -94,8 +94,8 @@ func (u *upload) send(chunk []byte) error {
 			// A stalled server that wakes up later writes the same bytes to the same places.
 			n, err := u.file.WriteAt(chunk[done:], u.size)
 			_, _ = u.hash.Write(chunk[done : done+n]) // never fails
-			done = done + n
-			u.size = u.size + int64(n)
+			done += n
+			u.size += int64(n)
 			if n > 0 && err != nil && !isAnswer(err) { // progress: the next attempt gets the full time again
 				c.hangUp()
 				return nil

@@ -66,8 +66,8 @@ func (m Manifest) Read(r io.Reader) error {
 func (m Manifest) Total(top string) (files int, bytes int64) {
 	for path, item := range m {
 		if Within(path, top) && !item.Mode.IsDir() {
-			files = files + 1
-			bytes = bytes + item.Size
+			files++
+			bytes += item.Size
 		}
 	}
 

@@ -76,8 +76,8 @@ func (b *bin) measure(trash string) {
 	_ = filepath.Walk(folder, func(path string, info fs.FileInfo, err error) error {
 		b.bytes += nameCost
 		if err == nil && !info.IsDir() {
-			b.bytes = b.bytes + disk.Used(info)
-			b.files = b.files + 1
+			b.bytes += disk.Used(info)
+			b.files++
 			b.sample = strings.TrimPrefix(path, folder+"/")
 		}
 
@@ -119,7 +119,7 @@ func (r *Replica) readTrash(all bool) error {
 		}
 
 		r.bins[b.reason] = append(r.bins[b.reason], b)
-		r.trashed = r.trashed + b.bytes
+		r.trashed += b.bytes
 	}
 
 	return nil
@@ -139,7 +139,7 @@ func (r *Replica) evict(enough func() bool) bool {
 		}
 
 		r.bins[Overwritten] = r.bins[Overwritten][1:]
-		r.trashed = r.trashed - b.bytes
+		r.trashed -= b.bytes
 	}
 
 	return true
@@ -160,7 +160,7 @@ func (v *visit) currentBin(name string, reason Reason) *bin {
 	b.bytes = nameCost * int64(1+strings.Count(name, "/"))
 	v.bins[reason] = append(v.bins[reason], b)
 	v.filling = append(v.filling, b)
-	v.trashed = v.trashed + b.bytes
+	v.trashed += b.bytes
 
 	return b
 }

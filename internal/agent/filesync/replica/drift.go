@@ -25,6 +25,7 @@ func (v *visit) decideDrift() {
 		if n.Kind == disk.Gone && !n.heal {
 			extra += counts(n.have)
 		}
+
 		if !n.reported {
 			n.reported = true
 			news[n.path] = n

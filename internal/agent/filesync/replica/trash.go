@@ -62,8 +62,8 @@ func (x *index) weight(n *node) (bytes int64, files int) {
 	files = counts(n.have)
 	for _, child := range x.children[n.path] {
 		b, f := x.weight(child)
-		bytes = bytes + b
-		files = files + f
+		bytes += b
+		files += f
 	}
 
 	return bytes, files
@@ -84,10 +84,10 @@ func (v *visit) discard(n *node, reason Reason, save func(ctx context.Context, n
 		return false, fmt.Errorf("move to the trash: %w", err)
 	}
 
-	b.bytes = b.bytes + bytes
-	b.files = b.files + files
+	b.bytes += bytes
+	b.files += files
 	b.sample = n.path
-	v.trashed = v.trashed + bytes
+	v.trashed += bytes
 
 	return true, nil
 }

@@ -76,6 +76,7 @@ func (s *Server) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row,
 	out := inserter{w: w, table: tableName(table), columns: strings.Join(names, ",")}
 	addRow := func(r sqlconn.Row) {
 		out.beginRow()
+
 		for i, c := range columns {
 			value, present := r[aliases[i]]
 
@@ -86,6 +87,7 @@ func (s *Server) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row,
 
 			out.addValue(c, value, present)
 		}
+
 		out.endRow()
 	}
 

@@ -162,6 +162,7 @@ func awaitQueue(t *testing.T, s store.Store, want string) {
 func queue(t *testing.T, s store.Store) {
 	ctx := t.Context()
 	must(store.Hold(ctx, s, grant(t, s), "queue/a/b", store.HoldOptions{}))(t) // another name with the same prefix
+
 	contend := func(ctx context.Context, data string, shared bool) <-chan *store.Held {
 		result := make(chan *store.Held, 1)
 		l := grant(t, s)
@@ -172,12 +173,15 @@ func queue(t *testing.T, s store.Store) {
 
 		return result
 	}
+
 	r := <-contend(ctx, "r", true)
 	q := <-contend(ctx, "q", true)
 	w := contend(ctx, "W", false)
+
 	awaitQueue(t, s, "rqW.")
 	impatient, giveUp := context.WithCancel(ctx)
 	defer giveUp()
+
 	x := contend(impatient, "X", false)
 	awaitQueue(t, s, "rqW.X.")
 	late := contend(ctx, "s", true)
@@ -188,22 +192,28 @@ func queue(t *testing.T, s store.Store) {
 		Shared: true,
 		NoWait: true,
 	})
+
 	if busy, ok := errors.AsType[*store.BusyError](err); !ok || len(busy.Ahead) != 5 {
 		t.Fatalf("without waiting: got %v, want five ahead", err)
 	}
+
 	giveUp()
 	if <-x != nil {
 		t.Fatal("a contender that gave up has the name")
 	}
+
 	want(t, "releasing", q.Release(ctx), nil)
 	awaitQueue(t, s, "rW.s.")
+
 	if len(w)+len(late) > 0 {
 		t.Fatal("a contender has the name too early")
 	}
+
 	want(t, "deleting a holder's key", store.Delete(ctx, s, r.Key, r.Version), nil)
 	<-r.Lost()
 	writer := <-w
 	want(t, "releasing", writer.Release(ctx), nil)
+
 	if last := <-late; q.Token >= writer.Token || writer.Token >= last.Token {
 		t.Errorf("tokens %d, %d, %d don't grow", q.Token, writer.Token, last.Token)
 	}

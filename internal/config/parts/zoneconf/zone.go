@@ -130,6 +130,7 @@ func (b *builder) zoneAddress(s *syntax.Statement, text string) (netip.Addr, boo
 		b.Errorf(s, "%q: expected the IP address of one host", text)
 		return a, false
 	}
+
 	return a, true
 }
 

@@ -119,7 +119,7 @@ func (c *Check) Round(ctx context.Context, s *Site) {
 	}
 
 	c.publish(func(out *status.ClientCheck) {
-		out.Rounds = out.Rounds + 1
+		out.Rounds++
 		out.Unsent = ""
 		if !r.counted && len(s.Servers) > 0 {
 			out.Unsent = excuse(s.Senders, out.Ways)

@@ -36,7 +36,7 @@ func (e *exporter) shorten(rule string) string {
 				name := fmt.Sprint("test", e.lists)
 				e.line("acl %s %s", name, strings.Join(words[i+1:i+n], " "))
 				word = strings.TrimSuffix(word, "{") + name
-				i = i + n
+				i += n
 			}
 		}
 

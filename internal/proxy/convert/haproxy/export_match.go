@@ -197,10 +197,12 @@ func matchText(fetch string, c model.Condition) string {
 	if !c.Regex {
 		return match(fetch, c.Patterns, c.IgnoreCase)
 	}
+
 	flags := "(?s)"
 	if c.IgnoreCase {
 		flags = "(?si)"
 	}
+
 	return fmt.Sprintf("{ %s -m reg %s }", fetch, quote(flags+"(?:"+strings.Join(c.Patterns, ")|(?:")+")"))
 }
 

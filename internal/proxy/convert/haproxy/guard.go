@@ -45,6 +45,7 @@ func (st *step) extract(on model.Property, not bool) (words string, ok bool) {
 		if words != "" && words != tests[0].Name {
 			return "", false
 		}
+
 		words = tests[0].Name
 	}
 

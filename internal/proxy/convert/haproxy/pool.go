@@ -53,6 +53,7 @@ func (p *proxy) setBalance(l *line) error {
 	name, argument, _ := strings.Cut(strings.TrimSuffix(l.word(1), ")"), "(")
 	p.pool.Scheduler = model.ConsistentHash
 	p.pool.HashOn = proxyconf.NewPool("").HashOn
+
 	lacksHTTP := !p.http && has("uri hdr url_param", name)
 	switch {
 	case has("roundrobin static-rr", l.word(1)) || l.word(1) == "" || lacksHTTP:

@@ -76,7 +76,7 @@ func (im *importer) limitClients() {
 	connections := 0
 	limited := true
 	for _, p := range im.served {
-		connections = connections + p.maxConn
+		connections += p.maxConn
 		limited = limited && p.maxConn > 0
 		if p.http {
 			header = max(header, p.request)

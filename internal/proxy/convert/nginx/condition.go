@@ -115,6 +115,7 @@ func (t test) conditions(groups bool) []model.Condition {
 	needsText := c.Patterns != nil && !slices.Contains(c.Patterns, "") && !slices.Contains(c.Patterns, "*")
 	caseAgrees := t.pattern.fold || !convert.InOtherCase(c)
 	needsGroups := groups && len(t.pattern.groups) >= 2
+
 	plain := c.On != "" && c.On != model.Path && needsText && caseAgrees && !needsGroups
 	exactPath := t.op == "=" && c.On == model.Path && strings.HasPrefix(t.text, "/")
 	switch {

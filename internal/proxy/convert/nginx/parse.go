@@ -258,8 +258,8 @@ func readRegular(file string) (string, error) {
 }
 
 func (p *parser) file(name, text string, depth int) ([]*directive, error) {
-	p.bytes = p.bytes + len(text)
-	p.files = p.files + 1
+	p.bytes += len(text)
+	p.files++
 	if p.bytes > convert.MaxInput || p.files > maxFiles {
 		return nil, fmt.Errorf("%s: the includes add up to more than %d MiB or %d files",
 			name, convert.MaxInput>>20, maxFiles)

@@ -207,6 +207,7 @@ func (v *validator) checkValues(d, parent *directive) error {
 		hasPath := strings.Count(d.arg(0), "/") > 2 &&
 			!strings.Contains(d.arg(0), "$") &&
 			!strings.Contains(d.arg(0), "unix:")
+
 		forbidsPath := parent.name == "if" || strings.HasPrefix(kind, "~") || strings.HasPrefix(text, "@")
 		if hasPath && forbidsPath {
 			return errors.New("expected a URL without a path in this block")
