@@ -38,7 +38,8 @@ var httpKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("virtualhost", "", parse.Text(func(b *Builder) *string { return &b.check.settings.virtualHost })),
 	parse.Row("enable_sni", "", parse.Bool(func(b *Builder) *bool { return &b.check.HTTP.SNI })),
 	parse.Row("sni_name", "", func(b *Builder, s *syntax.Statement) {
-		b.check.HTTP.SNI, b.check.HTTP.SNIName = true, b.Text(s)
+		b.check.HTTP.SNIName = b.Text(s)
+		b.check.HTTP.SNI = true
 	}),
 	parse.Row("tls_compliant", "", parse.Bool(func(b *Builder) *bool { return &b.check.HTTP.TLSCompliant })),
 }, connectRows)

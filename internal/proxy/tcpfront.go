@@ -49,7 +49,8 @@ func (p *Proxy) siteService(c *model.Config, address string, sites []*model.Site
 	settings := tcpSettings{fmt.Sprint(first.AcceptProxy), c.HeaderTimeout, len(sites) > 1 || first.TLS || needsName(sites[0]), nil}
 	web := slices.IndexFunc(sites, func(s *model.Site) bool { return !s.TCP })
 	if web >= 0 {
-		s.protocol, settings.web = "tcp+https", p.webService(c, sites[web], listenerOf(sites[web], address)).settings
+		settings.web = p.webService(c, sites[web], listenerOf(sites[web], address)).settings
+		s.protocol = "tcp+https"
 	}
 
 	s.settings = settings

@@ -167,7 +167,10 @@ func (s *scheduler) refresh(ctx context.Context, must bool) error {
 func (s *scheduler) do(ctx context.Context, task string, job func() error) error {
 	s.part.update(func(p *PartState) { p.Running = task })
 	err := job()
-	s.part.update(func(p *PartState) { p.Running, s.part.ended[task] = "", s.Now() })
+	s.part.update(func(p *PartState) {
+		s.part.ended[task] = s.Now()
+		p.Running = ""
+	})
 	s.part.report(ctx, task, err)
 	return err
 }

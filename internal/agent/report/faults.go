@@ -219,7 +219,8 @@ func (r *draft) addDatabase(s *wire.DatabaseStatus) {
 			code = status.DatabaseStopped
 		}
 		if p.Server == "this server" {
-			p.Server, p.Text = r.Name, strings.Replace(p.Text, p.Server, r.Name, 1)
+			p.Text = strings.Replace(p.Text, p.Server, r.Name, 1)
+			p.Server = r.Name
 		}
 
 		values := status.Values{"server": p.Server, "kind": p.Kind, "reason": p.Text, "advice": p.Cure}

@@ -89,7 +89,8 @@ func newRecipe(s site.Site, facts survey.Machines) *recipe {
 
 	r.applied = slices.ContainsFunc(s.Machines, r.isOld)
 	if r.applied {
-		r.former, r.undoable = *facts[prefer(s.Machines, r.isOld).Name].Applied, !slices.ContainsFunc(s.Machines, r.hasMoved)
+		r.undoable = !slices.ContainsFunc(s.Machines, r.hasMoved)
+		r.former = *facts[prefer(s.Machines, r.isOld).Name].Applied
 	}
 
 	if s.App == site.None {

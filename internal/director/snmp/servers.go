@@ -122,7 +122,8 @@ func identity(c *config.Config, v *config.VirtualServer) agentx.Row {
 
 // virtualRow returns a virtualServerEntry without its counters.
 func virtualRow(c *config.Config, v *config.VirtualServer, state *config.Running) agentx.Row {
-	t, d := &v.Template, v.Defaults()
+	t := &v.Template
+	d := v.Defaults()
 	scheduler := slices.Index(schedulers, t.Scheduler)
 	alive := 0
 

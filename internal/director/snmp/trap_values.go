@@ -123,7 +123,8 @@ func (t *trapMaker) serverTrap(e *pending) agentx.Trap {
 	entry := checkOID.Child(3, 1)
 	up := agentx.Truth(e.State == "UP")
 	id := identity(t.Config, v)
-	id[5], id[8] = id[5].If(id[6].Type != 0), agentx.Truth(id[8] == agentx.Integer(protocols[lvs.TCP])) // the trap knows only TCP and UDP
+	id[5] = id[5].If(id[6].Type != 0)
+	id[8] = agentx.Truth(id[8] == agentx.Integer(protocols[lvs.TCP])) // the trap knows only TCP and UDP
 
 	counts := agentx.Row{
 		20: agentx.Gauge(len(v.RealServers)),

@@ -65,7 +65,8 @@ func (p SYN) frame(tcp *layers.TCP) frame {
 
 	f := frame{p.Link, p.NextHop, etherTypeOf(p.To.Addr()), serialize(ip, tcp)}
 	if p.Tunnel.To.IsValid() {
-		f.etherType, f.data = etherTypeOf(p.Tunnel.To), p.Tunnel.wrap(f, uint16(tcp.SrcPort))
+		f.data = p.Tunnel.wrap(f, uint16(tcp.SrcPort))
+		f.etherType = etherTypeOf(p.Tunnel.To)
 	}
 
 	return f

@@ -75,7 +75,8 @@ func (s *Session) serve(mib MIB) (err error) {
 				r.response <- p
 			}
 		default:
-			p.kind, p.payload = pduResponse, mib.answer(p)
+			p.payload = mib.answer(p)
+			p.kind = pduResponse
 			if err := s.write(p); err != nil {
 				return err
 			}

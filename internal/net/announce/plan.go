@@ -92,7 +92,8 @@ func (k *Manager) planRouter(was *router, w *desiredState, now time.Time) *route
 		}
 	}
 
-	r.owned, r.reinstall = w.owned, !wasOwned || r != was || w.resumed
+	r.reinstall = !wasOwned || r != was || w.resumed
+	r.owned = w.owned
 	if was == nil {
 		k.discardLeftovers(r)
 	}

@@ -95,7 +95,8 @@ func (m *Match) TryFiles(r *Request, exists func(root, name string, outerLinks b
 		isFile, isFolder := exists(a.TriedRoot, below, a.outerLinks())
 		if wantsFolder && isFolder || !wantsFolder && isFile {
 			m.addGuardsOf(r, path)
-			*r, m.Path = moved, path
+			*r = moved
+			m.Path = path
 			return true
 		}
 	}

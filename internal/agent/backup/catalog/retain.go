@@ -104,7 +104,10 @@ type span struct {
 
 func (s *span) add(t time.Time) time.Duration {
 	if gap := s.last.Sub(t); gap > 0 {
-		s.sum, s.longest, s.second = s.sum+min(gap, s.longest), max(s.longest, gap), max(s.second, min(gap, s.longest))
+		shorter := min(gap, s.longest)
+		s.sum += shorter
+		s.second = max(s.second, shorter)
+		s.longest = max(s.longest, gap)
 	}
 
 	if s.earliest.IsZero() || t.Before(s.earliest) {
