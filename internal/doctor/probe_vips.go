@@ -33,22 +33,23 @@ func (f *Facts) vipQuery(vip netip.Addr) (probe.Query, bool) {
 	return q, q.Sender.IsValid()
 }
 
-// proxyQuery returns a query that only a machine that answers for every address answers: it asks for our own.
+// proxyQuery returns a query that detects proxy ARP or NDP. It asks for this host's own address, so only a
+// machine that answers for every address replies.
 func (f *Facts) proxyQuery(q probe.Query) probe.Query {
-	control := probe.Query{Link: q.Link, Sender: probe.Stranger, Target: q.Sender, Ours: true}
+	query := probe.Query{Link: q.Link, Sender: probe.Stranger, Target: q.Sender, Ours: true}
 	for _, a := range f.Host.Addresses {
 		addr := a.Prefix.Addr()
 		if q.Target.Is6() && addr.Is6() && addr.IsLinkLocalUnicast() && f.Host.links[a.Interface].Link == q.Link {
-			control.Sender = addr
+			query.Sender = addr
 		}
 	}
 
-	return control
+	return query
 }
 
 // probeVIPs asks who else has the VIPs, and updates f.owners.
 func (f *Facts) probeVIPs(ctx context.Context, n network, vips []netip.Addr) {
-	var queries, controls []probe.Query
+	var queries, proxyQueries []probe.Query
 	for _, vip := range vips {
 		if q, ok := f.vipQuery(vip); ok {
 			queries = append(queries, q)
@@ -64,11 +65,12 @@ func (f *Facts) probeVIPs(ctx context.Context, n network, vips []netip.Addr) {
 	for q := range owners {
 		owners[q] = slices.DeleteFunc(owners[q], func(m probe.MAC) bool { return ours[m] })
 		if len(owners[q]) > 0 && q.Ours {
-			controls = append(controls, f.proxyQuery(q))
+			proxyQueries = append(proxyQueries, f.proxyQuery(q))
 		}
 	}
 
-	proxies := n.Resolve(ctx, controls)
+	// A proxy answers for a VIP without having it, so it is no owner.
+	proxies := n.Resolve(ctx, proxyQueries)
 	for q, macs := range owners {
 		if ctx.Err() == nil {
 			f.owners[q.Target] = slices.DeleteFunc(macs, func(m probe.MAC) bool {

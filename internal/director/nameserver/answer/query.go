@@ -53,7 +53,8 @@ type query struct {
 func (q *query) name() []byte { return q.question[:len(q.question)-4] }
 
 // parse reads a request, and reports whether it is one: not a response, and complete. It has one
-// question, or none: RFC 8906 tests unknown opcodes so, and RFC 7873 asks for a cookie so.
+// question, or none. A request without a question tests an unknown opcode (RFC 8906), or asks for a
+// cookie (RFC 7873).
 func (q *query) parse(msg []byte) bool {
 	if len(msg) < headerSize {
 		return false
@@ -69,8 +70,11 @@ func (q *query) parse(msg []byte) bool {
 	}
 
 	at := headerSize + len(q.question)
+	answers := int(be.Uint16(msg[6:]))
+	authorities := int(be.Uint16(msg[8:]))
 	additional := int(be.Uint16(msg[10:]))
-	for left := int(be.Uint16(msg[6:])) + int(be.Uint16(msg[8:])) + additional; left > 0; left-- {
+
+	for left := answers + authorities + additional; left > 0; left-- {
 		fixed, _ := nameEnd(msg, at)
 		if fixed < 0 || fixed+10 > len(msg) {
 			return false
@@ -82,7 +86,11 @@ func (q *query) parse(msg []byte) bool {
 		}
 
 		if be.Uint16(msg[fixed:]) == typeOPT {
-			q.badEDNS = q.badEDNS || q.edns || msg[at] != 0 || left > additional // one, at the root, in the last section
+			isSecond := q.edns
+			hasName := msg[at] != 0
+			inWrongSection := left > additional
+			q.badEDNS = q.badEDNS || isSecond || hasName || inWrongSection
+
 			q.readOPT(msg[fixed:next])
 		}
 

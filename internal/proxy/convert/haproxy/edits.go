@@ -64,6 +64,7 @@ func (s scope) edit(verb string, args []string) ([]model.HeaderEdit, error) {
 }
 
 var (
+	// These match the user's regular expressions: "^Server:.*", and "^([^ ]*) /old(.*) \1 /new\2".
 	wholeHeader = lazy.Compile(`^\^([\w-]+):(?: ?\.\*\$?)?$`)
 	requestLine = lazy.Compile(`^\^\(\[\^ :?\]\*\) (/[\w/-]*)\(\.\*\) \\1 (/[\w/.-]*)\\2$`)
 )
@@ -117,7 +118,8 @@ func (s scope) afterResponse(when []model.Condition) (edits []model.HeaderEdit) 
 
 var lastValue = lazy.Compile(`%\[(?:req\.)?hdr\(([\w-]+)\)\]`)
 
-// copiesLastValue reports whether a log format has an hdr() of a header that may be a list.
+// copiesLastValue reports whether a log format has an hdr() of a header that may be a list, which is any
+// header but Host. HAProxy takes only the last value of a list.
 func copiesLastValue(format string) bool {
 	return slices.ContainsFunc(lastValue.FindAllStringSubmatch(format, -1), func(m []string) bool {
 		return !strings.EqualFold(m[1], "Host")
@@ -125,10 +127,14 @@ func copiesLastValue(format string) bool {
 }
 
 // setVariable lets a variable stand for the value that a rule gives it. Only this rule may set it,
-// and for every request.
+// and for every request. It returns errDone on success, because the rule needs no step.
 func (s scope) setVariable(st *step, verb string, args []string) error {
 	name := at(setter.FindStringSubmatch(verb), 1)
 	value, err := s.sample(strings.Join(args, " "))
+	if err != nil {
+		return err
+	}
+
 	mayChange := func(l *line) bool {
 		if l.Line.Line >= st.Line.Line {
 			return false
@@ -140,13 +146,10 @@ func (s scope) setVariable(st *step, verb string, args []string) error {
 		rewritesURI := has("set-path* set-uri set-query replace-path* replace-uri", l.word(1))
 		return rewritesURI && ofPath.MatchString(string(value))
 	}
-	if err != nil {
-		return err
-	} else if !strings.HasPrefix(name, "txn.") ||
-		s.setters[name] > 1 ||
-		!st.when.always() ||
-		s.proxy != s.own ||
-		slices.ContainsFunc(s.rules[requesting], mayChange) {
+
+	setOnce := strings.HasPrefix(name, "txn.") && s.setters[name] <= 1
+	setAlways := st.when.always() && s.proxy == s.own
+	if !setOnce || !setAlways || slices.ContainsFunc(s.rules[requesting], mayChange) {
 		return errors.New("expected a txn variable that only this rule of a frontend sets, from what the client sent, and always")
 	}
 
