@@ -91,7 +91,8 @@ func TestConfigCheck(t *testing.T) {
 func TestConfigCheckHost(t *testing.T) {
 	t.Parallel()
 
-	const instance = "vrrp_script s {\nscript /bin/false\ntimeout 60\nuser root\n}\nvrrp_instance A {\ninterface lo\nvirtual_router_id 1\n" +
+	instance := "vrrp_script s {\nscript /bin/false\ntimeout 60\nuser " + must.UserName() + "\n}\n" +
+		"vrrp_instance A {\ninterface lo\nvirtual_router_id 1\n" +
 		"virtual_ipaddress {\n192.0.2.100\n}\ntrack_script {\ns\n}\n}\n"
 	file := filepath.Join(t.TempDir(), "k.conf")
 	must.NoError(t, os.WriteFile(file, []byte(instance), 0o644))

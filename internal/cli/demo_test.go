@@ -20,6 +20,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/demo"
 	"github.com/drover-lvs/drover/test/clitest"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -44,6 +45,8 @@ func TestDemoWrongInput(t *testing.T) {
 // demoName is a name that no other process uses. The labs that begin with it are gone when the test ends.
 func demoName(t *testing.T) string {
 	t.Helper()
+	need.Root(t)
+	need.Programs(t, "curl")
 
 	name := fmt.Sprintf("d%d", os.Getpid())
 	t.Cleanup(func() {

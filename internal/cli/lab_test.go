@@ -13,6 +13,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/clitest"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestLabWrongInput(t *testing.T) {
@@ -73,6 +74,9 @@ func TestLabNotUp(t *testing.T) {
 
 // TestLab brings a lab up, uses it and takes it down, all by commands. No data path is loaded, so the VIP refuses.
 func TestLab(t *testing.T) {
+	need.Root(t)
+	need.Programs(t, "curl")
+
 	name := fmt.Sprintf("c%d", os.Getpid())
 	lines := func(want int, args ...string) string {
 		t.Helper()
@@ -111,6 +115,9 @@ func TestLab(t *testing.T) {
 
 // TestLabOutlivesUp checks that the servers keep running after `lab up` has exited.
 func TestLabOutlivesUp(t *testing.T) {
+	need.Root(t)
+	need.Programs(t, "curl")
+
 	name := fmt.Sprintf("o%d", os.Getpid())
 	own, err := os.Executable()
 	must.NoError(t, err)

@@ -11,9 +11,13 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestChecksNameOwnerRule(t *testing.T) {
+	need.Root(t)
+	need.Programs(t, "nft")
+
 	const (
 		rules   = "add table inet t; add chain inet t o { type filter hook output priority 0; policy drop; }; add rule inet t o meta skuid 0 accept"
 		warning = `the firewall rule "meta skuid 0 accept" matches a socket's owner`

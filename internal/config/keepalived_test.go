@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/test/madeup"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -61,6 +62,8 @@ var (
 // repeat the same messages.
 func runKeepalived(t *testing.T, file string) (said, int) {
 	t.Helper()
+	need.Root(t)
+	need.Programs(t, "keepalived")
 
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
@@ -234,6 +237,8 @@ var generatedFiles = flags.Uint64("made-up", 250, "number of made-up files to co
 func TestSlowAgainstKeepalived(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+	need.Root(t)
+	need.Programs(t, "keepalived")
 
 	used := map[int]int{}
 	files, err := filepath.Glob(filepath.Join(samples, "keepalived.conf*"))

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // TestScriptSecurity: with enable_script_security a program that root would run and others could
@@ -67,6 +68,10 @@ misc_path "PROGRAM 1"
 		{"without it", "root", "", nil, 2},
 	} {
 		t.Run(c.name, func(t *testing.T) {
+			if c.want != nil {
+				need.Root(t) // the findings name the folder only if root owns the program
+			}
+
 			file := filepath.Join(folder, "keepalived.conf")
 			written := strings.NewReplacer("USER", c.user, "SECURITY", c.security, "PROGRAM", program).Replace(text)
 			must.NoError(t, os.WriteFile(file, []byte(written), 0o600))

@@ -259,7 +259,7 @@ func TestNotify(t *testing.T) {
 
 	heard := filepath.Join(t.TempDir(), "heard")
 	must.NoError(t, os.WriteFile(heard, nil, 0o600))
-	r := newTrial(t, "agent {\n notify /bin/sh -c 'echo \"$0\" >> "+heard+"'\n script_user root\n}\n")
+	r := newTrial(t, "agent {\n notify /bin/sh -c 'echo \"$0\" >> "+heard+"'\n script_user "+must.UserName()+"\n}\n")
 	r.emit("one", Event{State: "DONE", Message: "nothing special"})
 	r.emit("one", Event{State: "WRONG", Message: "fire; rm", Level: slog.LevelError})
 

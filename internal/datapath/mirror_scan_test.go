@@ -8,6 +8,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // TestScanBetweenTurns: outside a set's turn, a scan reports and counts a new connection, and
@@ -78,6 +79,8 @@ func TestPages(t *testing.T) {
 }
 
 func TestMirrorWithoutDataPath(t *testing.T) {
+	need.Root(t)
+
 	t.Setenv("DROVER_RUN", t.TempDir())
 	m := NewMirror()
 	none := func(c lvs.SyncedConnection) { t.Errorf("got %v", c) }

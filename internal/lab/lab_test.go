@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestDownLeavesNothing(t *testing.T) {
@@ -79,6 +80,8 @@ func TestDownSparesANamespaceMadeAgain(t *testing.T) {
 }
 
 func TestFailedUpLeavesNothing(t *testing.T) {
+	need.Root(t)
+
 	t.Run("a namespace exists", func(t *testing.T) {
 		cfg := Config{Name: testName()}
 		foreign := cfg.Name + "-rs2"
@@ -162,6 +165,8 @@ func TestTwoLabs(t *testing.T) {
 
 // TestNginx runs the installed nginx, or where there is none this program in its place.
 func TestNginx(t *testing.T) {
+	need.Programs(t, "curl")
+
 	if _, err := exec.LookPath("nginx"); err != nil {
 		own, err := os.Executable()
 		must.NoError(t, err)

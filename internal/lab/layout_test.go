@@ -16,6 +16,7 @@ import (
 	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 var update = flag.Bool("update", false, "write the golden files")
@@ -134,6 +135,7 @@ func TestLayouts(t *testing.T) {
 // askServer asks on both HTTP ports and over UDP, from the client.
 func askServer(t *testing.T, l *Lab, rs string, addr netip.Addr) {
 	t.Helper()
+	need.Programs(t, "curl")
 
 	for _, port := range tcpPorts {
 		url := fmt.Sprintf("http://%s/", net.JoinHostPort(addr.String(), fmt.Sprint(port)))

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // TestMain plays the programs that a lab starts: drover for `lab serve`, and an nginx that listens
@@ -55,6 +56,7 @@ func fakeNginx(args []string) error {
 // upLab makes a lab with a name of its own, and takes it down with the test.
 func upLab(t *testing.T, cfg Config) *Lab {
 	t.Helper()
+	need.Root(t)
 
 	cfg.Name = testName()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)

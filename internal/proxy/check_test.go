@@ -10,6 +10,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/proxyconf"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestCheckFilesNamesEveryBadFile(t *testing.T) {
@@ -38,6 +39,8 @@ func TestCheckFilesNamesEveryBadFile(t *testing.T) {
 }
 
 func TestCheckWithoutRoot(t *testing.T) {
+	need.Root(t) // to give a link to another user
+
 	dir := t.TempDir()
 	t.Setenv("NOTIFY_SOCKET", dir+"/notify")
 

@@ -3,6 +3,7 @@ package must
 
 import (
 	"os/exec"
+	"os/user"
 	"testing"
 )
 
@@ -32,3 +33,6 @@ func Run(t testing.TB, program string, args ...string) string {
 	}
 	return string(out)
 }
+
+// UserName returns the name of the user who runs the tests, or panics if that user has no account.
+func UserName() string { return Get(user.Current()).Username }

@@ -7,9 +7,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestEnter(t *testing.T) {
+	need.Root(t)
+
 	if err := Enter(); err != nil {
 		t.Fatal(err)
 	}

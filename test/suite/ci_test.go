@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestCI(t *testing.T) {
@@ -95,6 +96,8 @@ func TestCI(t *testing.T) {
 }
 
 func TestReadHistory(t *testing.T) {
+	need.Programs(t, "git")
+
 	t.Chdir(t.TempDir())
 	const script = `export GIT_CONFIG_GLOBAL=/dev/null; git init -q
 commit() { git add .; GIT_COMMITTER_DATE="2020-01-01T$1:00:00Z" git -c user.name=test -c user.email=test@example.org commit -qm test; }

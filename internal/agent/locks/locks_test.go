@@ -12,9 +12,12 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestSocketIsForOneGroup(t *testing.T) {
+	need.Root(t) // to give the socket to another group
+
 	s := settings{socket: filepath.Join(t.TempDir(), "s"), group: "4711"}
 	l, err := listen(s)
 	must.NoError(t, err)

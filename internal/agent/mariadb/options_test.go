@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestSkipsSlaveStart(t *testing.T) {
@@ -24,6 +25,8 @@ func TestSkipsSlaveStart(t *testing.T) {
 }
 
 func TestReadLogin(t *testing.T) {
+	need.Programs(t, "my_print_defaults")
+
 	const odd = ` a#b"c\n'd= `
 	for text, want := range map[string]login{
 		"[client]\npassword=secret # a comment":           {"root", "secret"},
@@ -40,6 +43,8 @@ func TestReadLogin(t *testing.T) {
 }
 
 func TestReadLoginNamesTheCause(t *testing.T) {
+	need.Programs(t, "my_print_defaults")
+
 	path := filepath.Join(t.TempDir(), "my.cnf")
 	read := func(path string) error {
 		_, err := readLogin(t.Context(), path, "root")

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // The verdicts of an XDP program (enum xdp_action, linux/bpf.h).
@@ -51,6 +52,7 @@ type rig struct {
 
 func newRig(t testing.TB) *rig {
 	t.Helper()
+	need.Root(t)
 
 	r := &rig{t: t}
 	if err := errors.Join(loadServerObjects(&r.objects, nil), loadServerObjects(&r.twin, nil)); err != nil {

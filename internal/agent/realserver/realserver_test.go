@@ -19,6 +19,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 var (
@@ -188,6 +189,8 @@ lo ::1/128
 
 // inNewNamespace moves the test's thread into a network namespace of its own until the test ends.
 func inNewNamespace(t *testing.T) {
+	need.Root(t)
+
 	runtime.LockOSThread()
 	old, err := netns.Get()
 	must.NoError(t, err)

@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
 // TestSlowGuidesPHP runs the guide's PHP, and then a script that dies with a lock.
 func TestSlowGuidesPHP(t *testing.T) {
 	tier.Slow(t)
+	need.Programs(t, "php-cgi")
 
 	socket, _ := serve(t.Context(), t, Limits{Locks: 10, Rate: 1000})
 	guide, err := os.ReadFile("../../../docs/guide/cluster.md")

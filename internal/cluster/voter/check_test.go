@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cluster/voter"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -64,6 +65,7 @@ func TestSlowDamagedDataIsAnError(t *testing.T) {
 
 func TestFullDiskIsAnError(t *testing.T) {
 	t.Parallel()
+	need.Root(t)
 
 	o := newSite(t).options()
 	must.NoError(t, unix.Mount("tmpfs", o.Folder, "tmpfs", 0, "size=1m"))

@@ -8,10 +8,13 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // TestHoldPins: when one lab ends, the mount stays for another that has loaded nothing yet.
 func TestHoldPins(t *testing.T) {
+	need.Root(t)
+
 	t.Setenv("DROVER_RUN", filepath.Join(t.TempDir(), "run"))
 	first, second := t.TempDir(), t.TempDir()
 	if err := errors.Join(Hold(first), Hold(second), os.Remove(first), Unmount()); err != nil || !Mounted() {
@@ -23,6 +26,8 @@ func TestHoldPins(t *testing.T) {
 }
 
 func TestUnmountWaitsForAReader(t *testing.T) {
+	need.Root(t)
+
 	t.Setenv("DROVER_RUN", filepath.Join(t.TempDir(), "run"))
 	must.NoError(t, Mount())
 	reader, err := os.Open(Root())

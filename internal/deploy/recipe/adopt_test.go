@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -28,6 +29,7 @@ esac
 // become the writer VIP.
 func TestSlowAdopt(t *testing.T) {
 	tier.Slow(t)
+	need.Programs(t, "php")
 
 	const writer = "192.0.2.101"
 	for name, row := range map[string]struct{ file, host, text, refusal string }{

@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // inFolder returns a function that runs a script with folder in place of a path, and checks whether it succeeds.
@@ -27,6 +28,8 @@ func inFolder(t *testing.T, path string) func(want bool, script string) {
 }
 
 func TestStoreAcceptsExactlyTheServersKeys(t *testing.T) {
+	need.Root(t) // to give files to another user
+
 	s := newScene(site.Shop, 2)
 	run := inFolder(t, "/srv/backups")
 

@@ -134,7 +134,8 @@ func TestClient(t *testing.T) {
 	}
 
 	state, err = client.Status(ctx)
-	if err != nil || state.VirtualServers[0].Servers[0].Weight != 7 || state.VirtualServers[0].Servers[0].Override.By != "root" {
+	if err != nil || state.VirtualServers[0].Servers[0].Weight != 7 ||
+		state.VirtualServers[0].Servers[0].Override.By != must.UserName() {
 		t.Errorf("after an override: %+v, %v", state.VirtualServers[0].Servers[0], err)
 	}
 

@@ -23,13 +23,16 @@ func TestLongRunningScript(t *testing.T) {
 	t.Parallel()
 
 	master := filepath.Join(t.TempDir(), "master")
-	slow := &syntax.Script{Command: []string{"/bin/sh", "-c", "until [ -e " + master + " ]; do sleep 0.05; done"}, User: "root"}
+	slow := &syntax.Script{
+		Command: []string{"/bin/sh", "-c", "until [ -e " + master + " ]; do sleep 0.05; done"},
+		User:    must.UserName(),
+	}
 	n, _ := newNotifier(&config.Config{})
 	defer n.Close(time.Minute)
 
 	n.Emit(event("DOWN", &config.RealServer{NotifyDown: slow}, nil))
 	n.Emit(status.Event{Kind: status.KindVRRP, State: "MASTER", Instance: "VI_1", Origin: status.Origin{Instance: &vrrpconf.Instance{
-		Notify: vrrpconf.Notify{Master: &syntax.Script{Command: []string{"touch", master}, User: "root"}},
+		Notify: vrrpconf.Notify{Master: &syntax.Script{Command: []string{"touch", master}, User: must.UserName()}},
 	}}})
 
 	must.Eventually(t, "notify_master", func() bool {

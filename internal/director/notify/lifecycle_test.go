@@ -17,14 +17,14 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-func asRoot(text string) *syntax.Script {
-	return &syntax.Script{Command: []string{"/bin/sh", "-c", text}, User: "root"}
+func shellScript(text string) *syntax.Script {
+	return &syntax.Script{Command: []string{"/bin/sh", "-c", text}, User: must.UserName()}
 }
 
 func withScripts(startup, shutdown string) *config.Config {
 	c := &config.Config{}
-	c.Global.Process.Startup.Script = asRoot(startup)
-	c.Global.Process.Shutdown.Script = asRoot(shutdown)
+	c.Global.Process.Startup.Script = shellScript(startup)
+	c.Global.Process.Shutdown.Script = shellScript(shutdown)
 	return c
 }
 
@@ -97,8 +97,8 @@ func TestRestate(t *testing.T) {
 	reader := must.Get(os.Open(path))
 	defer reader.Close()
 
-	n.Restate(event("UP", &config.RealServer{NotifyUp: asRoot("echo up >>" + out)}, nil))
-	in := &vrrpconf.Instance{Notify: vrrpconf.Notify{Backup: asRoot("echo backup >>" + out)}}
+	n.Restate(event("UP", &config.RealServer{NotifyUp: shellScript("echo up >>" + out)}, nil))
+	in := &vrrpconf.Instance{Notify: vrrpconf.Notify{Backup: shellScript("echo backup >>" + out)}}
 	n.Restate(status.Event{Kind: status.KindVRRP, State: "BACKUP", Instance: "V", Priority: 100, Origin: status.Origin{Instance: in}})
 	n.Close(time.Minute)
 

@@ -67,7 +67,7 @@ func TestScripts(t *testing.T) {
 
 	out := filepath.Join(t.TempDir(), "out")
 	shell := func(text string) *syntax.Script {
-		return &syntax.Script{Command: []string{"/bin/sh", "-c", text, "name", "one"}, User: "root"}
+		return &syntax.Script{Command: []string{"/bin/sh", "-c", text, "name", "one"}, User: must.UserName()}
 	}
 
 	rs := &config.RealServer{NotifyUp: shell(`sleep 0.1; echo "up $# $1" >> ` + out), NotifyDown: shell("echo down >> " + out + "; exit 3")}

@@ -10,12 +10,14 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // TestPipeScriptUser: a FIFO's reader runs as script_user unless it names its own user. It can open
 // the FIFO, even one left by an earlier director.
 func TestPipeScriptUser(t *testing.T) {
 	t.Parallel()
+	need.Root(t) // to run the reader as another user
 
 	folder := t.TempDir()
 	for _, at := range []string{folder, filepath.Dir(folder)} {

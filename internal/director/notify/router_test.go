@@ -26,7 +26,7 @@ func TestVirtualRouter(t *testing.T) {
 	folder := t.TempDir()
 	out := filepath.Join(folder, "out")
 	shell := func(name string) *syntax.Script {
-		return &syntax.Script{Command: []string{"/bin/sh", "-c", `echo "$0 $*" >> ` + out, name}, User: "root"}
+		return &syntax.Script{Command: []string{"/bin/sh", "-c", `echo "$0 $*" >> ` + out, name}, User: must.UserName()}
 	}
 	fifo := func(name string) *config.FIFO { return &config.FIFO{Path: filepath.Join(folder, name)} }
 	address, messages := mailServer(t, "")

@@ -12,12 +12,14 @@ import (
 	"github.com/drover-lvs/drover/internal/config/configtest"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/checker"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestForesee(t *testing.T) {
 	t.Parallel()
 
-	const file = `global_defs {;script_user root;};track_file set {;file /no/such;init_file 1;};track_file none {;file /no/other;};` +
+	file := `global_defs {;script_user ` + must.UserName() + `;};` +
+		`track_file set {;file /no/such;init_file 1;};track_file none {;file /no/other;};` +
 		`bfd_instance down {;neighbor_ip 192.0.2.2;};bfd_instance new {;neighbor_ip 192.0.2.3;};` +
 		`virtual_server 192.0.2.100 80 {;protocol TCP;%s;real_server 192.0.2.11 80 {;%s;};}`
 	misc := func(command, more string) string { return `MISC_CHECK {;misc_path "` + command + `";` + more + ";}" }

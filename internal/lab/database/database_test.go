@@ -6,11 +6,16 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestMain(m *testing.M) { os.Exit(leftover.Tests(m)) }
 
 func TestRowsSurviveKill(t *testing.T) {
+	if MySQL() == "" {
+		need.Programs(t, "mariadb-install-db", "mariadbd")
+	}
+
 	s, err := Start(t.Context(), Options{Folder: t.TempDir()})
 	must.NoError(t, err)
 	defer s.Close()

@@ -12,11 +12,15 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/internal/sys/namespace"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestMain(m *testing.M) { os.Exit(leftover.Tests(m)) }
 
 func TestStopEndsSessions(t *testing.T) {
+	need.Root(t)
+	need.Programs(t, "ip", "ssh", "ssh-keygen", program)
+
 	err := namespace.OnOwnThread(func() error {
 		if err := unix.Unshare(unix.CLONE_NEWNET); err != nil {
 			return err

@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -100,6 +101,8 @@ const (
 // TestSlowRealFirewalls compares the import with netfilter, for the rules that the real ufw and firewalld write.
 func TestSlowRealFirewalls(t *testing.T) {
 	tier.Slow(t)
+	need.Root(t)
+	need.Programs(t, "apt-get", "python3", "dbus-daemon")
 
 	const script = "../../../scripts/firewalls.sh"
 	(&kernel{t: t}).run("", script, "--unpack")

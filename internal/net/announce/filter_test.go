@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/test/links"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // TestFilterRules: nft accepts the rules for every kind of address and service, and for an empty filter.
@@ -33,6 +34,9 @@ func TestFilterRules(t *testing.T) {
 	if strings.Contains((&Filter{}).rules(), "{") {
 		t.Error("a barrier without addresses has rules")
 	}
+
+	need.Root(t) // many systems allow other users no user namespace
+	need.Programs(t, "nft")
 
 	cmd := exec.Command("unshare", "--user", "--map-root-user", "--net", "nft", "--check", "-f", "-")
 	cmd.Stdin = strings.NewReader(text)

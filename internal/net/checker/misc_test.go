@@ -3,6 +3,8 @@ package checker
 import (
 	"testing"
 	"time"
+
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestMisc(t *testing.T) {
@@ -27,7 +29,8 @@ func TestMisc(t *testing.T) {
 			timeout = 100 * time.Millisecond
 		}
 
-		got := probeOnce(t, Check{Kind: KindMisc, Misc: &Misc{Command: []string{"/bin/sh", "-c", c.shell}, User: "root", Dynamic: c.dynamic, Timeout: timeout}})
+		misc := &Misc{Command: []string{"/bin/sh", "-c", c.shell}, User: must.UserName(), Dynamic: c.dynamic, Timeout: timeout}
+		got := probeOnce(t, Check{Kind: KindMisc, Misc: misc})
 		if got != c.want {
 			t.Errorf("%s, dynamic %v: %s, want %s", c.shell, c.dynamic, got, c.want)
 		}

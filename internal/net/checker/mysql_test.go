@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // A mariaDB is a server that runs until its test ends.
@@ -23,6 +24,8 @@ type mariaDB struct {
 // startMariaDB starts a server with the given options. before is an optional command that wraps it.
 func startMariaDB(t *testing.T, before []string, options ...string) *mariaDB {
 	t.Helper()
+	need.Root(t) // to run the server as the user mysql
+	need.Programs(t, "mariadb-install-db", "mariadbd")
 
 	folder := t.TempDir()
 	port := freePort(t)

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // TestQuickProbe plays a server's answers in order, the first for the probe that measures. A line of want is a connect
@@ -116,6 +117,7 @@ func TestQuickProbe(t *testing.T) {
 
 func TestQuickConnect(t *testing.T) {
 	t.Parallel()
+	need.Root(t) // some kernels let only root attach a filter to a TCP socket
 
 	r := New(func(Report) {})
 	defer r.Close()

@@ -17,6 +17,7 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/namespace"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // A host is an anonymous network namespace that ends with the test. Its interface is called sync.
@@ -29,6 +30,7 @@ func (h host) do(f func() error) error {
 // twoHosts returns two hosts joined by a veth pair.
 func twoHosts(t *testing.T) [2]host {
 	t.Helper()
+	need.Root(t)
 
 	var hosts [2]host
 	for i := range hosts {

@@ -25,6 +25,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -152,6 +153,8 @@ func TestSlowStricterOnlyWhereNginxIs(t *testing.T) {
 // startNginx returns a function that sends a text by HTTP/1 or 2. nginx passes requests on to
 // itself, so it reads their bodies.
 func startNginx(t *testing.T) (send func(version, text string) io.Reader) {
+	need.Programs(t, "nginx")
+
 	folder := must.Get(os.MkdirTemp("", "nginx")) // a socket's path must be short
 	t.Cleanup(func() { _ = os.RemoveAll(folder) })
 

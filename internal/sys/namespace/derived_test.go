@@ -5,10 +5,14 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // TestDerivedCookie: an ID stays the same while sockets open, and no later namespace gets it.
 func TestDerivedCookie(t *testing.T) {
+	need.Root(t)
+
 	seen := map[uint64]bool{}
 	for range 10 {
 		err := OnOwnThread(func() error {

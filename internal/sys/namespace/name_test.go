@@ -8,10 +8,14 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // TestName: a network namespace has the name that ip netns gives it, and none without; it is never the host's.
 func TestName(t *testing.T) {
+	need.Root(t)
+
 	name := fmt.Sprintf("name-test-%d", os.Getpid())
 	path := filepath.Join("/run/netns", name)
 	err := OnOwnThread(func() (err error) {

@@ -10,9 +10,12 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestCookie(t *testing.T) {
+	need.Root(t)
+
 	own, err := Cookie()
 	must.NoError(t, err)
 
@@ -40,6 +43,8 @@ func TestCookie(t *testing.T) {
 // TestOnOwnThread holds so many threads at once that the process's first would be among them if it were not
 // left out: it would stay in the namespace that it entered.
 func TestOnOwnThread(t *testing.T) {
+	need.Root(t)
+
 	before, err := os.Readlink("/proc/thread-self/ns/net")
 	must.NoError(t, err)
 	failure := errors.New("as asked")

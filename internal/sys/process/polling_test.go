@@ -5,10 +5,13 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/oldkernel"
 )
 
 func TestStopWithoutPidfd(t *testing.T) {
+	need.Root(t)
+
 	cmd := exec.Command("sleep", "600")
 	must.NoError(t, cmd.Start())
 	defer cmd.Process.Kill() //nolint:errcheck // it has ended, unless the test failed

@@ -19,7 +19,7 @@ func TestStartsTakeTurns(t *testing.T) {
 
 	ended := make(chan error, 1)
 	go func() {
-		_, err := Run(t.Context(), Command{Args: []string{"touch", started}, User: "root"})
+		_, err := Run(t.Context(), Command{Args: []string{"touch", started}, User: must.UserName()})
 		ended <- err
 	}()
 

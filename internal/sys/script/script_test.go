@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // write creates a shell script that any user may run.
@@ -38,22 +39,27 @@ func write(t *testing.T, text string) string {
 func TestRun(t *testing.T) {
 	t.Parallel()
 
+	self := must.UserName()
 	for _, c := range []struct {
 		name, text string
 		command    Command
 		want       string
 	}{
-		{"success", "echo fine; exit 0", Command{User: "root"}, "exit status 0, it said: fine"},
-		{"a status", "exit 7", Command{User: "root"}, "exit status 7"},
-		{"arguments", `echo "$1|$2"`, Command{Args: []string{"a b", "c"}, User: "root"}, "exit status 0, it said: a b|c"},
+		{"success", "echo fine; exit 0", Command{User: self}, "exit status 0, it said: fine"},
+		{"a status", "exit 7", Command{User: self}, "exit status 7"},
+		{"arguments", `echo "$1|$2"`, Command{Args: []string{"a b", "c"}, User: self}, "exit status 0, it said: a b|c"},
 		{"another user", "id -un; id -gn", Command{User: "nobody"}, "exit status 0, it said: nobody nogroup"},
 		{"another group", "id -gn", Command{User: "nobody", Group: "daemon"}, "exit status 0, it said: daemon"},
-		{"killed by itself", "kill -9 $$", Command{User: "root"}, "ended by signal: killed"},
-		{"too long", "sleep 60", Command{User: "root", Timeout: 100 * time.Millisecond}, "it took too long and was stopped"},
-		{"control characters", `printf 'a\033[31mb\n\nc'`, Command{User: "root"}, "exit status 0, it said: a [31mb c"},
+		{"killed by itself", "kill -9 $$", Command{User: self}, "ended by signal: killed"},
+		{"too long", "sleep 60", Command{User: self, Timeout: 100 * time.Millisecond}, "it took too long and was stopped"},
+		{"control characters", `printf 'a\033[31mb\n\nc'`, Command{User: self}, "exit status 0, it said: a [31mb c"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+			if c.command.User != self || c.command.Group != "" {
+				need.Root(t)
+			}
+
 			c.command.Args = append([]string{write(t, c.text)}, c.command.Args...)
 			exit, err := Run(t.Context(), c.command)
 			if err != nil || exit.String() != c.want {
@@ -66,6 +72,7 @@ func TestRun(t *testing.T) {
 func TestRunRefusals(t *testing.T) {
 	t.Parallel()
 
+	self := must.UserName()
 	for _, c := range []struct {
 		name    string
 		command Command
@@ -73,8 +80,8 @@ func TestRunRefusals(t *testing.T) {
 	}{
 		{"nothing", Command{}, "no program"},
 		{"no such user", Command{Args: []string{"/bin/true"}, User: "nobody-at-all"}, "user nobody-at-all does not exist"},
-		{"no such group", Command{Args: []string{"/bin/true"}, User: "root", Group: "none-at-all"}, "group none-at-all does not exist"},
-		{"no such file", Command{Args: []string{"/not/there"}, User: "root"}, "/not/there: no such file or directory"},
+		{"no such group", Command{Args: []string{"/bin/true"}, User: self, Group: "none-at-all"}, "group none-at-all does not exist"},
+		{"no such file", Command{Args: []string{"/not/there"}, User: self}, "/not/there: no such file or directory"},
 	} {
 		if _, err := Run(t.Context(), c.command); err == nil || err.Error() != c.want {
 			t.Errorf("%s: %v, want %s", c.name, err, c.want)
@@ -105,7 +112,7 @@ wait`)
 		}
 	}()
 
-	exit, err := Run(ctx, Command{Args: []string{path}, User: "root"})
+	exit, err := Run(ctx, Command{Args: []string{path}, User: must.UserName()})
 	if err != nil || !exit.TimedOut {
 		t.Fatalf("%v, %v", exit, err)
 	}
@@ -146,7 +153,7 @@ func TestDaemon(t *testing.T) {
 	defer cancel()
 
 	pidFile := filepath.Join(t.TempDir(), "pid")
-	exit, err := Run(ctx, Command{Args: []string{write(t, "sleep 600 & echo $! > "+pidFile)}, User: "root"})
+	exit, err := Run(ctx, Command{Args: []string{write(t, "sleep 600 & echo $! > "+pidFile)}, User: must.UserName()})
 	if err != nil || exit.Status != 0 || exit.TimedOut {
 		t.Errorf("%v, %v", exit, err)
 	}
@@ -159,6 +166,7 @@ func TestDaemon(t *testing.T) {
 
 func TestSecure(t *testing.T) {
 	t.Parallel()
+	need.Root(t) // to give files to another user
 
 	folder := t.TempDir()
 	make := func(name string, mode os.FileMode, uid int) string {

@@ -20,6 +20,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 	"github.com/drover-lvs/drover/test/engine"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -36,6 +37,8 @@ var wholeSuites = []string{"cc-response", "auth", "vary", "invalidation"}
 
 func TestSlowCacheSuite(t *testing.T) {
 	tier.Slow(t)
+	need.Programs(t, "node", "npm")
+
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
 	suite := exec.CommandContext(ctx, "node", "--no-warnings", "run.mjs", unpack(t))

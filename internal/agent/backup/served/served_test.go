@@ -17,6 +17,7 @@ import (
 	"github.com/pkg/sftp"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func same[T comparable](t *testing.T, got, want T) {
@@ -160,6 +161,8 @@ func TestAppendOnlyKeepsFinishedFiles(t *testing.T) {
 }
 
 func TestRewindUndoesWhatAServerWrote(t *testing.T) {
+	need.Root(t) // to give files to another user
+
 	synctest.Test(t, func(t *testing.T) {
 		folder := t.TempDir()
 		start := time.Now()

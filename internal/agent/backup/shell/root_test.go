@@ -16,6 +16,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/store"
 	"github.com/drover-lvs/drover/internal/lab/database"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestMain(m *testing.M) { os.Exit(leftover.Tests(m)) }
@@ -88,6 +89,11 @@ func (s *site) path(name string) string { return filepath.Join(s.folder, name) }
 // newSite makes a site; one with a database encrypts its backups too.
 func newSite(t *testing.T, withDatabase bool) *site {
 	t.Parallel()
+	need.Root(t)
+	need.Programs(t, "zstd", "age", "setfacl", "rsync")
+	if !onMySQL {
+		need.Programs(t, "mariadb", "mariadb-backup", "mbstream")
+	}
 
 	s := &site{T: t, folder: t.TempDir(), config: backup.Defaults()}
 	if onMySQL {

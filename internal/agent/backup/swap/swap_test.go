@@ -10,6 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestMain(m *testing.M) { os.Exit(leftover.Tests(m)) }
@@ -23,6 +24,8 @@ func sh(t *testing.T, folder, script string) string {
 
 // TestCrashAfterEachMove: Recover leaves the old data, or the new with the old kept aside.
 func TestCrashAfterEachMove(t *testing.T) {
+	need.Root(t) // to mount
+
 	for _, mountPoint := range []bool{false, true} {
 		for done, moves := 0, 1; done <= moves; done++ {
 			folder := t.TempDir()

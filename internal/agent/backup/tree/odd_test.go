@@ -4,6 +4,7 @@ import (
 	"os"
 	"testing"
 
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -33,6 +34,8 @@ func TestHoles(t *testing.T) {
 }
 
 func TestACLsAreExact(t *testing.T) {
+	need.Programs(t, "setfacl")
+
 	s := newSeries(t)
 	s.step(`mkdir d; echo > d/before; setfacl -m u:daemon:rwx -m d:u:daemon:rwx -m d:g:4711:r d; echo > d/after`)
 	s.step(`echo > plain; mkdir folder; mv plain folder d; echo more >> d/before`)                           // these have no ACL, in a folder with a default

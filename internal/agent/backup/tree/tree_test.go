@@ -13,6 +13,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
 	"github.com/drover-lvs/drover/internal/lab/leftover"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestMain(m *testing.M) { os.Exit(leftover.Tests(m)) }
@@ -71,6 +72,8 @@ func (s *series) backUp(meanwhile tool.Counter) Packed {
 
 func (s *series) step(script string) {
 	s.Helper()
+	need.Programs(s, "rsync")
+
 	s.Log(script)
 	s.sh(script)
 	s.backUp(nil)
@@ -78,6 +81,9 @@ func (s *series) step(script string) {
 }
 
 func TestOddFiles(t *testing.T) {
+	need.Root(t) // to give files to another user
+	need.Programs(t, "setfacl")
+
 	s := newSeries(t)
 	s.step(`mkdir d e; echo > $'new\nline'; echo > $'\xd6\xd0%41'; echo > ./-rf; mkfifo pipe; ln -s $'/\xff' link; ln -s ../up d/up; echo x > d/f; ln d/f e/hard
 		truncate -s 5M sparse; echo end >> sparse; chown 33:34 d/f; setfacl -m u:35:r d/f; chmod 4750 d/f; setfacl -d -m u:36:rwx d; touch -d 1960-01-01 early`)
@@ -147,6 +153,9 @@ func TestListingOverOneMiB(t *testing.T) {
 }
 
 func TestCompareFinds(t *testing.T) {
+	need.Root(t) // to give files to another user
+	need.Programs(t, "setfacl")
+
 	for script, want := range map[string]string{
 		"echo b > f": "other content", "rm f": "is missing", "touch g": "not in the backup", "chmod o+w f": "has mode",
 		"chown 33 f": "another owner", "ln -sf g l": "points elsewhere", "setfacl -x u:33 f": "lost the attribute",

@@ -13,11 +13,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 	"github.com/drover-lvs/drover/test/oldkernel"
 )
 
 // TestOpenWithoutOpenat2: every name leads to the same file or error as with openat2, and so never through a link.
 func TestOpenWithoutOpenat2(t *testing.T) {
+	need.Root(t)
+
 	top := t.TempDir()
 	t.Chdir(top)
 	err := errors.Join(os.MkdirAll("tree/a/b", 0o755), os.WriteFile("tree/a/file", nil, 0o644), os.WriteFile("file", nil, 0o644),
@@ -53,6 +56,8 @@ func TestOpenWithoutOpenat2(t *testing.T) {
 
 // TestDiffersFromParent: a bind mount from the same file system counts, and a mount that another hides does not.
 func TestDiffersFromParent(t *testing.T) {
+	need.Root(t)
+
 	top := t.TempDir()
 	at := func(name string) string { return filepath.Join(top, name) }
 	done := make(chan error)

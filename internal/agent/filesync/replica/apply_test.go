@@ -3,6 +3,8 @@ package replica
 import (
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // smallSite has a file, a folder and a pair of hard links.
@@ -10,6 +12,8 @@ const smallSite = "mkdir d; echo 1 > f; echo 2 > d/g; echo 3 > h; ln h i; touch 
 
 // The steps build on each other. The origin learns of them from inotify alone.
 func TestChangesArrive(t *testing.T) {
+	need.Root(t) // to give files to another user
+
 	for _, kind := range []string{oneWay, merging, shared} {
 		t.Run(kind, func(t *testing.T) {
 			a, b := pair(t, kind, smallSite)

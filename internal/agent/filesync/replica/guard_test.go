@@ -11,6 +11,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/watch"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func TestGuardTellsUpdatersFromDisasters(t *testing.T) {
@@ -37,6 +38,10 @@ func TestGuardTellsUpdatersFromDisasters(t *testing.T) {
 		{"an updated plugin is deleted", "", "rm -r plugin | fill plugin | rm -r plugin", true},
 	} {
 		t.Run(row.name, func(t *testing.T) {
+			if row.before == repository {
+				need.Programs(t, "git")
+			}
+
 			r := server(t, "web1", site+"fill core; fill plugin; "+row.before)
 			r.rules.FreeDeletes = 5
 

@@ -94,7 +94,8 @@ func commit(t *testing.T, d *Delivery, want ...Failure) {
 func TestOffersStayInTheTree(t *testing.T) {
 	r := server(t, "web2", "mkdir ../outside var; ln -s ../outside door")
 	outside := filepath.Join(r.rules.Path, "../outside")
-	folder := Record{Entry: disk.Entry{Kind: disk.Folder, Mode: 0o755}}
+	uid, gid := uint32(os.Geteuid()), uint32(os.Getegid())
+	folder := Record{Entry: disk.Entry{Kind: disk.Folder, Mode: 0o755, UID: uid, GID: gid}}
 	d, err := r.Expect(origin, []Offer{
 		{Path: "../outside/a", Record: folder},
 		{Path: outside + "/b", Record: folder},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 func refusals(names ...disk.Text) (all []Failure) {
@@ -19,6 +20,8 @@ func refusals(names ...disk.Text) (all []Failure) {
 }
 
 func TestSetuidNeedsTheReceiversConsent(t *testing.T) {
+	need.Root(t) // to give files to another user
+
 	for _, kind := range []string{oneWay, merging, shared} {
 		t.Run(kind, func(t *testing.T) {
 			a, b := pair(t, kind, "echo 1 >later; chown 7:8 later")
@@ -59,6 +62,8 @@ func TestCapabilitiesDoNotArrive(t *testing.T) {
 }
 
 func TestLinksLeadNowhere(t *testing.T) {
+	need.Root(t) // to give files to another user
+
 	r := server(t, "web2", "mkdir ../outside; install -m 600 /dev/null ../outside/f; ln -s ../outside door; ln -s ../outside/f link; ln -s ../outside dir")
 	shell(t, r.rules.Path, "stat -c '%a %u %h %s %y' ../outside ../outside/* >../before")
 	outside, err := disk.Open(r.rules.Path + "/../outside")

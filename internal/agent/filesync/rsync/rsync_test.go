@@ -7,6 +7,8 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/need"
 )
 
 type pipes struct {
@@ -25,6 +27,8 @@ func sh(t *testing.T, script string) {
 
 // A sender that asks for another folder and more options still writes only into ours.
 func TestReceiverDecides(t *testing.T) {
+	need.Programs(t, "rsync")
+
 	t.Chdir(t.TempDir())
 	sh(t, "mkdir from to basis outside; echo new > from/page; echo old > to/page; ln -s ../outside from/link; install -m 6755 from/page from/tool")
 	here, _ := os.Getwd()

@@ -13,12 +13,17 @@ import (
 	"github.com/drover-lvs/drover/internal/lab/database"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/need"
 )
 
 // The tests use two real servers without replication. They run each write on both.
 var source, copied *database.Server
 
 func TestMain(m *testing.M) {
+	if database.MySQL() == "" {
+		need.Programs(need.All(m), "mariadb-install-db", "mariadbd")
+	}
+
 	if err := runTests(m); err != nil {
 		panic(err)
 	}
