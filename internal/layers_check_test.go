@@ -30,6 +30,7 @@ func TestLayers(t *testing.T) {
 			t.Errorf("go list does not show %s: this test reads its output wrongly", known)
 		}
 	}
+
 	for _, fault := range faults(packages) {
 		t.Error(fault)
 	}
@@ -39,6 +40,7 @@ func TestLayers(t *testing.T) {
 // that is for the compiler to tell.
 func listPackages(t *testing.T) []goPackage {
 	t.Helper()
+
 	output, err := exec.CommandContext(t.Context(), "go", "list", "-e", "-json=ImportPath,Imports", module+"/...").Output()
 	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
 		t.Fatalf("go list: %v: %s", err, exit.Stderr)
@@ -46,6 +48,7 @@ func listPackages(t *testing.T) []goPackage {
 	if err != nil {
 		t.Fatalf("go list: %v", err)
 	}
+
 	var packages []goPackage
 	for decoder := json.NewDecoder(strings.NewReader(string(output))); ; {
 		var p goPackage
@@ -54,6 +57,7 @@ func listPackages(t *testing.T) []goPackage {
 		} else if err != nil {
 			t.Fatalf("go list: %v", err)
 		}
+
 		packages = append(packages, p)
 	}
 }
@@ -67,12 +71,14 @@ func faults(packages []goPackage) []string {
 			found = append(found, fault)
 			continue
 		}
+
 		for _, imported := range p.Imports {
 			if fault := checkImport(p.ImportPath, at, imported); fault != "" {
 				found = append(found, fault)
 			}
 		}
 	}
+
 	return found
 }
 
@@ -88,12 +94,14 @@ func place(path string) (at int, fault string) {
 	case folder != "internal":
 		return 0, fmt.Sprintf("%s: packages belong under internal, cmd or test", path)
 	}
+
 	for name := rest; name != "."; name = filepath.Dir(name) {
 		at = slices.IndexFunc(layers, func(l layer) bool { return l.name == name })
 		if at >= 0 && (name == rest || !hasMembers(name)) {
 			return at, ""
 		}
 	}
+
 	return 0, fmt.Sprintf("%s has no layer: add %q in its place to layers in internal/layers_test.go and to docs/ARCHITECTURE.md",
 		path, rest)
 }
@@ -107,6 +115,7 @@ func checkImport(importer string, at int, imported string) (fault string) {
 	if !strings.HasPrefix(imported, module+"/") {
 		return ""
 	}
+
 	below, fault := place(imported)
 	switch {
 	case fault != "":
@@ -124,6 +133,7 @@ func checkImport(importer string, at int, imported string) (fault string) {
 	case !slices.Equal(layers[at].uses, above) && !slices.Contains(layers[at].uses, layers[below].name):
 		return fmt.Sprintf("%s imports %s: layer %s may use only %v of ours", importer, imported, layers[at].name, layers[at].uses)
 	}
+
 	return ""
 }
 
@@ -175,22 +185,26 @@ func TestFaults(t *testing.T) {
 
 // TestLayersAreInOrder holds the list against itself: a layer uses only what is listed before it.
 func TestLayersAreInOrder(t *testing.T) {
-	seen, lastGroup := map[string]bool{}, 0
+	seen := map[string]bool{}
+	lastGroup := 0
 	for _, l := range layers {
 		folder, _, _ := strings.Cut(l.name, "/")
 		group := slices.Index(groups, folder)
 		if group < lastGroup {
 			t.Errorf("layer %s is in no group, or follows a layer of the later group %s", l.name, groups[lastGroup])
 		}
+
 		lastGroup = max(lastGroup, group)
 		for _, used := range l.uses {
 			if used != above[0] && !seen[used] {
 				t.Errorf("layer %s uses %s, which is not before it", l.name, used)
 			}
 		}
+
 		if seen[l.name] {
 			t.Errorf("layer %s is listed twice", l.name)
 		}
+
 		seen[l.name] = true
 	}
 }
@@ -203,18 +217,22 @@ func TestPartsStandAlone(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+
 	var parts []string
 	for _, line := range regexp.MustCompile(`daemon\.Add\w*\(d, (?:"[^"]+", )?(\w+)\.`).FindAllSubmatch(list, -1) {
 		parts = append(parts, in+"director/"+string(line[1]))
 	}
+
 	if !slices.Contains(parts, in+"director/failover") || !slices.Contains(parts, in+"director/monitor") {
 		t.Fatalf("found the parts %q: this test misreads director/parts.go", parts)
 	}
+
 	for _, p := range listPackages(t) {
 		isCommand := strings.HasPrefix(p.ImportPath+"/", in+"cli/")
 		if !strings.HasPrefix(p.ImportPath, in) || p.ImportPath == in+"director" || isCommand {
 			continue
 		}
+
 		for _, imported := range p.Imports {
 			if slices.Contains(parts, imported) {
 				t.Errorf("%s imports the part %s: declare an interface, or move the values to package status", p.ImportPath, imported)

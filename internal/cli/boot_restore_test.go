@@ -65,6 +65,7 @@ mark add --mark 2
 ip address add 192.0.2.101/32 dev wan
 ip address add 192.0.2.100/32 dev eth0
 `
+
 	status, stderr := restore(text)
 	clitest.Equal(t, "exit status without a VIP", "1", fmt.Sprint(status))
 	clitest.Contains(t, stderr, `interface "wan" does not exist`, "add 192.0.2.101/32 to wan")
@@ -79,6 +80,7 @@ ip address add 192.0.2.100/32 dev eth0
 	if status, stderr := restore(text); status != 0 {
 		t.Errorf("the second restore: %s", stderr)
 	}
+
 	wantHooks(t, "eth0:tc wan:tc", 0)
 	_, rules, _ = runDrover("save")
 	clitest.Contains(t, rules, "deny 203.0.113.1 --in wan")

@@ -87,6 +87,7 @@ func TestLab(t *testing.T) {
 		return stdout + stderr
 	}
 	t.Cleanup(func() { lines(0, "lab", "down", "--name", name) })
+
 	up := lines(0, "lab", "up", "--name", name, "--mode", "nat", "--family", "v6")
 	clitest.Equal(t, "status", up, lines(0, "lab", "status", "--name", name))
 	clitest.Equal(t, "second up", fmt.Sprintf("drover: lab %q is already up\n", name), lines(1, "lab", "up", "--name", name))
@@ -108,6 +109,7 @@ func TestLab(t *testing.T) {
 	if want := "\n\n  server  answers\n  failed        2\n"; !strings.HasSuffix(refused, want) {
 		t.Errorf("curl printed %q, want the end %q", refused, want)
 	}
+
 	clitest.Equal(t, "curl v4 in a lab of v6", fmt.Sprintf("drover: wrong lab configuration: lab %q has no v4 addresses\n", name),
 		lines(2, "lab", "curl", "--name", name, "--family", "v4"))
 	clitest.Equal(t, "down", "", lines(0, "lab", "down", "--name", name))

@@ -49,6 +49,7 @@ func TestCredentials(t *testing.T) {
 	d1 := c.Add("d1", cluster.Director).Folder()
 	rs1 := c.Add("rs1", cluster.Server).Folder()
 	nowhere := t.TempDir()
+
 	directorKey, agentKey := keyFiles(t)
 	noDirectorKey := trust.KeyFile{Path: nowhere + "/d", Role: trust.Director}
 	noAgentKey := trust.KeyFile{Path: nowhere + "/a", Role: trust.Agent}

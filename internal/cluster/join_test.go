@@ -97,15 +97,18 @@ func TestTokenWorksOnce(t *testing.T) {
 		d1 := c.Add("d1", cluster.Director)
 		token, err := cluster.ParseToken(" " + strings.ToUpper(invite(t, d1, time.Hour).String()) + "\n")
 		must.NoError(t, err)
+
 		unused := raw(t, d1, "roster")
 		candidate := cluster.NewCandidate()
 		folder := t.TempDir()
+
 		must.NoError(t, os.WriteFile(filepath.Join(d1.Folder(), "documents", ".roster123"), nil, 0o600)) // left by a crash
 		var welcome cluster.Welcome
 		for range 2 { // the first answer is lost
 			welcome, err = d1.Admit(t.Context(), candidate.Request(token, "rs1", newAddress, ""))
 			must.NoError(t, err)
 		}
+
 		wantText(t, "another machine's welcome", cluster.NewCandidate().Save(folder, token, welcome), "does not match")
 		wantText(t, "another token's welcome", candidate.Save(folder, cluster.Token{}, welcome), "does not match")
 		renamed := welcome

@@ -194,10 +194,12 @@ func TestRemovedDirector(t *testing.T) {
 		c := clustertest.New(t)
 		d1 := c.Add("d1", cluster.Director)
 		rs1 := c.Add("rs1", cluster.Server)
+
 		synctest.Wait()
 		away := copyFolder(t, rs1)
 		d2 := c.Add("d2", cluster.Director)
 		write(t, d1, "config", "by d1")
+
 		rogue := branch(t, d1)
 		_, err := d1.ChangeRoster(t.Context(), remove(d1.Self().ID))
 		must.NoError(t, err)
@@ -233,6 +235,7 @@ func TestDirectorFromBackup(t *testing.T) {
 		d1 := c.Add("d1", cluster.Director)
 		rs1 := c.Add("rs1", cluster.Server)
 		rs2 := c.Add("rs2", cluster.Server)
+
 		write(t, d1, "config", "saved", cluster.Server)
 		backup := cluster.ExportQuickly(t, d1, "open sesame")
 		folder := t.TempDir()
@@ -244,6 +247,7 @@ func TestDirectorFromBackup(t *testing.T) {
 		if cluster.Import(folder, backup, "wrong") == nil {
 			t.Fatal("Import takes a wrong passphrase")
 		}
+
 		must.NoError(t, cluster.Import(folder, backup, "open sesame"))
 		fresh := memory.New()
 		restored := openOn(t, folder, fresh)
@@ -253,6 +257,7 @@ func TestDirectorFromBackup(t *testing.T) {
 		if r := rs1.Roster(); len(r.Machines) != 2 {
 			t.Errorf("want d1 and rs1, got %+v", r.Machines)
 		}
+
 		wantError(t, "Repair", rs1.Repair(t.Context()), cluster.ErrStale)
 		wantDocument(t, restored, "accounts", "", nil)
 		write(t, restored, "accounts", "new")

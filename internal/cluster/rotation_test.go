@@ -21,11 +21,14 @@ func TestRotatedCARefusesOldCertificates(t *testing.T) {
 		d1 := c.Director()
 		folder := t.TempDir()
 		must.NoError(t, os.CopyFS(folder, os.DirFS(c.Add("lvs2", cluster.Director).Folder())))
+
 		away, err := cluster.OpenOn(folder, memory.New().Client())
 		must.NoError(t, err)
 		defer away.Close()
+
 		server, err := d1.ServerTLS()
 		must.NoError(t, err)
+
 		for _, row := range []struct {
 			step          cluster.Step
 			due           bool
@@ -53,9 +56,11 @@ func TestRotatedCARefusesOldCertificates(t *testing.T) {
 		wantEqual(t, "CAs", len(away.AuthoritiesPEM()), 1)
 		_, err = away.Issue(away.Self().ID)
 		wantError(t, "without the key", err, cluster.ErrNoAuthority)
+
 		sealed, err := d1.SealedAuthority()
 		must.NoError(t, err)
 		must.NoError(t, away.AcceptAuthority(sealed))
+
 		certificate, err := away.Issue(away.Self().ID)
 		must.NoError(t, err)
 		must.NoError(t, away.Install(certificate))
@@ -64,6 +69,7 @@ func TestRotatedCARefusesOldCertificates(t *testing.T) {
 		wantEqual(t, "a new member's cluster", c.Add("rs1", roles...).ClusterID(), d1.ClusterID())
 		token, err := d1.Invite(ctx, roles, time.Hour)
 		must.NoError(t, err)
+
 		request := cluster.NewCandidate().Request(token, "old", netip.MustParseAddrPort("192.0.2.9:7420"), "")
 		request.Rotates = false
 		_, err = d1.Admit(ctx, request)

@@ -61,17 +61,20 @@ func TestSourceRunsWhileJoined(t *testing.T) {
 		source.Await = func(_ context.Context, folder string) (*cluster.Session, error) {
 			return cluster.OpenOn(folder, memory.New().Client())
 		}
+
 		leave := func(ctx context.Context, s *cluster.Session) error {
 			runs++
 			must.NoError(t, cluster.Wipe(s.Folder()))
 			<-ctx.Done()
 			return nil
 		}
+
 		wantError(t, "the error of Await", source.While(t.Context(), leave), cluster.ErrNotMember)
 		wantEqual(t, "Joined after leaving", source.Joined(), false)
 
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
+
 		wantError(t, "waiting to join", cluster.Source{Folder: source.Folder}.While(ctx, leave), nil)
 		wantEqual(t, "runs", runs, 1)
 	})

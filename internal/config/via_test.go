@@ -14,6 +14,7 @@ import (
 // VIP get a warning.
 func TestCheckVia(t *testing.T) {
 	t.Parallel()
+
 	const first = "virtual_server 192.0.2.99 80 {\n lb_algo rr\n lb_kind DR\n protocol TCP\n real_server 192.0.2.11 80 {\n TCP_CHECK {\n}\n }\n}\n"
 	text := func(more, check string) string {
 		return "virtual_server 192.0.2.100 80 {\n lb_algo rr\n lb_kind " + more + "\n protocol TCP\n check_via vip\n real_server 192.0.2.11 80 {\n" + check + "\n}\n}\n"
@@ -37,6 +38,7 @@ func TestCheckVia(t *testing.T) {
 
 		return c.VirtualServers[len(c.VirtualServers)-1].RealServers[0]
 	}
+
 	vip := netip.MustParseAddrPort("192.0.2.100:80")
 	rip := netip.MustParseAddr("192.0.2.11")
 
@@ -48,10 +50,12 @@ func TestCheckVia(t *testing.T) {
 	if again := server(t, first+text("DR", "TCP_CHECK {\n}")); again.ViaMark != dr.ViaMark {
 		t.Errorf("mark %#x behind another virtual server, %#x alone", again.ViaMark, dr.ViaMark)
 	}
+
 	nat := server(t, text("NAT", "TCP_CHECK {\n}"))
 	if nat.Checks[0].Via.IsValid() || nat.Checks[0].Addr != vip {
 		t.Errorf("by NAT: %+v", nat.Checks[0].Endpoint)
 	}
+
 	server(t, text("DR", "TCP_CHECK {\n connect_port 81\n}"), "fwmark, connect_ip and connect_port have no effect with it: they are ignored")
 	udp := server(t, text("DR", "UDP_CHECK {\n}"), "UDP checks go to the server")
 	if udp.ViaMark != 0 || udp.Checks[0].Addr.Addr() != rip {

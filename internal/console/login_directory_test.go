@@ -27,11 +27,13 @@ func (s *site) withDirectory(more string) *directorytest.Server {
 
 func TestLoginByDirectory(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	server := s.withDirectory("")
 	server.SetPerson("uuid-2", "out")
 	server.SetMembers(directorytest.Viewers, server.SetPerson("uuid-3", "admin"))
 	s.browser().logIn("wrong_login", "ann", password) // a local administrator comes first
+
 	b := s.admin()
 	b.logIn("ok", "admin", password).is("admin administer")
 	b.logIn("ok", "ldap:admin", password).is("ldap:admin read")
@@ -39,6 +41,7 @@ func TestLoginByDirectory(t *testing.T) {
 	b.want("not_found", "POST /console/login/kerberos", TicketLogin{})
 	s.browser().logIn("wrong_login", "Admin", password).logIn("wrong_login", "ann", "").
 		logIn("wrong_login", "out", password).logIn("wrong_login", "typo", password).reads("unauthorized")
+
 	equal(t, "refusals", []string{
 		"(unknown) tried to log in: the user name or the password is wrong",
 		"(unknown) tried to log in: the user name or the password is wrong",
@@ -51,6 +54,7 @@ func TestLoginByDirectory(t *testing.T) {
 	b.want("conflict", "PUT /console/users", UserChange{Name: "ldap:admin", Role: control.Operator})
 	b.want("conflict", "PUT /console/users", UserChange{Name: "ldap:admin", Password: password})
 	b.want("conflict", "DELETE /console/users?name=admin", nil) // the last local administrator
+
 	login := Use{s.now(), "127.0.1.2"}
 	equal(t, "users", []User{
 		{Name: "admin", Role: control.Administrator, LastLogin: login},

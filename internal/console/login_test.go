@@ -72,18 +72,23 @@ func TestLimitOfAnAccount(t *testing.T) {
 
 func TestFloodLocksNobodyOut(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	viewer := admin.add("viewer", control.Reader)
+
 	for range laneLength {
 		s.strangers.waiting <- struct{}{}
 	}
+
 	s.browser().logIn("busy", "admin", password).logIn("busy", "nobody", password)
 	viewer.logIn("busy", "admin", password) // that browser is known for another user
 	admin.logIn("ok", "admin", password)
+
 	for range 10 { // a known browser has a limit too
 		admin.logIn("wrong_login", "admin", "guess")
 	}
+
 	admin.logIn("too_many_tries", "admin", password)
 
 	fresh, err := NewShell(s.folder).Reset(t.Context(), Reset{User: "admin"})

@@ -33,22 +33,26 @@ func TestALateLookupBringsNoRoleBack(t *testing.T) {
 // TestConsolesShareAMembersFactorAndTokens: else a stolen password would do on the other console.
 func TestConsolesShareAMembersFactorAndTokens(t *testing.T) {
 	t.Parallel()
+
 	c := clustertest.New(t)
 	a, _ := siteIn(t, c, "lb1")
 	b, _ := siteIn(t, c, "lb2")
 	admin := a.admin()
+
 	lookUp := func(s *site) {
 		must.NoError(t, s.store.update(func(all *accounts) error {
 			all.applyLookup(ann.ID, ann, s.now(), s.now())
 			return nil
 		}))
 	}
+
 	lookUp(a)
 	must.NoError(t, a.store.update(func(all *accounts) error {
 		all.Factors[ann.ID] = secondFactor{Key: "AAAAAAAA", Recovery: []string{"x", "y"}}
 		all.Tokens["k"] = Token{Name: "ci", Role: control.Reader, By: "ldap:ann", ByID: ann.ID}
 		return nil
 	}))
+
 	_, err := NewShell(a.folder).Share(t.Context(), ShareRequest{})
 	must.NoError(t, err)
 	b.learns("the token", func(all *accounts) bool { return all.Tokens["k"].ByID == ann.ID })

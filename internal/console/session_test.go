@@ -112,6 +112,7 @@ func TestTwoConsolesOnOneHost(t *testing.T) {
 
 func TestSessionsOutliveTheConsole(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	wall := admin.add("wall", control.Reader)
@@ -131,9 +132,11 @@ func TestSessionsOutliveTheConsole(t *testing.T) {
 	s.start()
 	s.pass(20 * time.Minute)
 	wall.reads("ok")
+
 	for _, b := range []*browser{gone, reset, idle} {
 		b.reads("unauthorized")
 	}
+
 	info, err := os.Stat(s.file("sessions.json"))
 	must.NoError(t, err)
 	equal(t, "mode", 0o600, info.Mode())

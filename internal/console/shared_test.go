@@ -43,6 +43,7 @@ func (s *site) learns(what string, holds func(*accounts) bool) {
 
 func TestConsolesShareAccounts(t *testing.T) {
 	t.Parallel()
+
 	c := clustertest.New(t)
 	ctx := t.Context()
 	a, _ := siteIn(t, c, "lb1")
@@ -51,6 +52,7 @@ func TestConsolesShareAccounts(t *testing.T) {
 	adminA.add("bob", control.Administrator)
 	adminB.want("ok", "POST /console/users", NewUser{"bob", control.Reader, password + " of lb2"})
 	adminA.program(NewToken{Name: "ci", Role: control.Reader, Days: 1})
+
 	program := adminB.program(NewToken{Name: "ci", Role: control.Operator, Days: 1})
 	for _, who := range []*browser{adminB, program} {
 		who.want("forbidden", "GET /v1/accounts", nil)
@@ -58,6 +60,7 @@ func TestConsolesShareAccounts(t *testing.T) {
 
 	_, err := NewShell(a.folder).Share(ctx, ShareRequest{})
 	must.NoError(t, err)
+
 	want := []SharedAccount{
 		{"user", "admin", control.Administrator, "cluster", ""},
 		{"user", "admin@lb2", control.Administrator, "here", "admin"},
@@ -66,12 +69,14 @@ func TestConsolesShareAccounts(t *testing.T) {
 		{"token", "ci", control.Reader, "cluster", ""},
 		{"token", "ci@lb2", control.Operator, "here", "ci"},
 	}
+
 	for _, dry := range []bool{true, false} {
 		equal(t, "users on lb2 before it shares", 2, len(b.store.read().Users))
 		got, err := NewShell(b.folder).Share(ctx, ShareRequest{DryRun: dry})
 		must.NoError(t, err)
 		equal(t, "the merge", want, got)
 	}
+
 	a.learns("the users of lb2", func(all *accounts) bool { return len(all.Users) == 4 })
 	a.browser().logIn("wrong_login", "bob", password+" of lb2").logIn("ok", "bob@lb2", password+" of lb2")
 	bob := b.browser().logIn("ok", "bob", password)
@@ -91,6 +96,7 @@ func TestConsolesShareAccounts(t *testing.T) {
 	c.Cut(link, true)
 	b.stop()
 	b.start()
+
 	admin := b.browser().logIn("ok", "admin", password)
 	admin.want("not_shared", "DELETE /console/users?name=bob@lb2", nil)
 	must.NoError(t, NewShell(b.folder).Unshare(ctx))

@@ -12,6 +12,7 @@ import (
 
 func TestOverrideReachesTheNamedProxy(t *testing.T) {
 	t.Parallel()
+
 	s := newStillSite(t)
 	ops := s.admin().add("ops", control.Operator)
 	const route = "PUT /console/proxy/override"
@@ -31,6 +32,7 @@ func TestOverrideReachesTheNamedProxy(t *testing.T) {
 
 		clients = append(clients, proxy.NewClient(name, s.file(name)))
 	}
+
 	s.findProxies = func() []*proxy.Client { return clients }
 	s.start()
 	ops.want("not_found", route, ProxyOverride{"wiki", request}).want("ok", route, ProxyOverride{"shop", request})

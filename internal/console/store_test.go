@@ -63,12 +63,15 @@ func TestLoginNeedsNoDisk(t *testing.T) {
 
 func TestAuditHasNoSecrets(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := s.admin()
 	secrets := []string{password, admin.last.Cookies()[0].Value}
+
 	admin.add("ops", control.Operator).logIn("wrong_login", password, "ops")
 	admin.want("ok", "PUT /console/users", UserChange{"ops", control.Reader, password, false})
 	secrets = append(secrets, get[CreatedToken](admin, "POST /console/tokens", NewToken{"ci", control.Reader, nil, 1}).Secret)
+
 	_, recovery := admin.enroll()
 
 	trail := get[audit.Trail](admin, "GET /console/audit", nil)
@@ -76,6 +79,7 @@ func TestAuditHasNoSecrets(t *testing.T) {
 	for _, e := range append(trail.Entries, get[audit.Trail](admin, "GET /console/audit?refused=true", nil).Entries[0]) {
 		lines = append(lines, e.From+" "+e.Name+" "+e.What)
 	}
+
 	equal(t, "audit", `
 127.0.1.1 admin set up the console
 127.0.1.1 admin added the user ops with the role operate
@@ -89,11 +93,14 @@ func TestAuditHasNoSecrets(t *testing.T) {
 	for _, path := range strings.Fields("state users tokens sessions") {
 		shown += string(admin.want("ok", "GET /console/"+path, nil).body)
 	}
+
 	for _, secret := range append(secrets, recovery[0], normalize(recovery[0])) {
 		equal(t, secret+" is shown or stored", false, strings.Contains(shown+s.text("accounts.json"), secret))
 	}
+
 	u := s.store.user("admin")
 	equal(t, "a key or hash is shown", false, strings.Contains(shown, u.TOTP.Key) || strings.Contains(shown, u.Password.Sum))
+
 	for _, name := range []string{"accounts.json", selfSignedFile, authorityFile} {
 		info, err := os.Stat(s.file(name))
 		must.NoError(t, err)

@@ -15,6 +15,7 @@ func TestAdoptBatches(t *testing.T) {
 	r := newScene(t)
 	m := r.mirror()
 	r.openConnection(families[0], lvs.TCP, routePort)
+
 	open := m.changes(t, true)[0]
 	r.expireAll()
 	closed, serverless := open, open
@@ -26,6 +27,7 @@ func TestAdoptBatches(t *testing.T) {
 		State lvs.State
 		Waits bool
 	}
+
 	stories := []struct {
 		reports []lvs.SyncedConnection
 		adopted int
@@ -36,6 +38,7 @@ func TestAdoptBatches(t *testing.T) {
 		{[]lvs.SyncedConnection{serverless, open}, 1, fate{lvs.StateEstablished, false}},
 		{[]lvs.SyncedConnection{open, serverless}, 1, fate{lvs.StateEstablished, true}},
 	}
+
 	var reports []lvs.SyncedConnection
 	want := map[uint16]fate{}
 	adopted := 0
@@ -48,21 +51,26 @@ func TestAdoptBatches(t *testing.T) {
 		}
 
 		want[port] = story.want
-		adopted = adopted + story.adopted
+		adopted += story.adopted
 	}
+
 	if n, err := m.Adopt(reports); n != adopted || err != nil {
 		t.Errorf("adopted %d, %v; want %d", n, err, adopted)
 	}
+
 	got := map[uint16]fate{}
 	for _, c := range must.Get(r.table.Connections()) {
 		got[c.Client.Port()] = fate{State: c.State}
 	}
+
 	for key := range m.pending {
 		got[key.client.Port()] = fate{got[key.client.Port()].State, true}
 	}
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("by the client's port (-want +got):\n%s", diff)
 	}
+
 	m.adopt = must.Get(m.adopt.Clone())
 	must.NoError(t, m.adopt.Close())
 	if n, err := m.Adopt(reports); n != 0 || err == nil {

@@ -33,6 +33,7 @@ func TestBenchExpiry(t *testing.T) {
 	if !options.Chosen(name) {
 		return
 	}
+
 	c := benchCase{name: name, flows: expiryConnections, forward: lvs.DirectRoute, fresh: true}.complete(options)
 	b := newBench(t, loadGenerator(t, 1), c, DefaultConnections)
 	must.NoError(t, startTimer(b.objects.StartTimer))
@@ -47,10 +48,12 @@ func TestBenchExpiry(t *testing.T) {
 		idle = append(idle, quiet)
 		busy = append(busy, held)
 	}
+
 	table := rounds.Table{
 		Title:   fmt.Sprintf("%d connections expire at once, milliseconds: median (least .. most)", c.flows),
 		Columns: []string{"longest", "ms"},
 	}
+
 	row := func(what string, v rounds.Values) {
 		table.Row(map[string]any{"longest": what, "ms": v}, what, v.Text(3))
 	}

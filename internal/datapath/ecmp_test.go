@@ -86,6 +86,7 @@ func TestECMPUnknownPackets(t *testing.T) {
 			p := newECMPScene(t, f, "mh", lvs.SchedFlag2)
 			want := p.routes(flagSYN)
 			p.expireAll()
+
 			errors := func() (servers []byte) {
 				for client := range want {
 					request := f.request(lvs.TCP, 80)
@@ -103,10 +104,12 @@ func TestECMPUnknownPackets(t *testing.T) {
 
 				return servers
 			}
+
 			dropped := map[string]uint64{"drop await": uint64(len(want))}
 			if diff := cmp.Diff(want, errors()); diff != "" {
 				t.Errorf("ICMP errors (-want +got):\n%s", diff)
 			}
+
 			p.counted(dropped, func() { p.routes(flagRST) }) // so the errors have made no entries
 			if diff := cmp.Diff(want, p.routes(flagACK)); diff != "" {
 				t.Errorf("ACKs (-want +got):\n%s", diff)

@@ -136,7 +136,7 @@ func TestErrorAboutFragment(t *testing.T) {
 		if p.is64() {
 			becomes.mtu = 1300 - 28
 			headers = 20
-			sent.number = sent.number - 0xbeef
+			sent.number -= 0xbeef
 		}
 
 		in, want := f.fromOutside(t, tooBig, becomes, 8)

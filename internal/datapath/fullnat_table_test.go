@@ -17,10 +17,12 @@ func TestServicesLocalAddresses(t *testing.T) {
 	p := fullNATPools[0]
 	s, other := p.service(lvs.TCP), p.service(lvs.UDP)
 	old := r.openFullNAT(p, lvs.TCP, clientPort)
+
 	var most []netip.Addr
 	for i := range lvs.MaxLocalAddresses {
 		most = append(most, families[1].host(byte(i)))
 	}
+
 	for _, s.Local = range []lvs.LocalAddresses{lvs.NewLocalAddresses(most...), {}, lvs.NewLocalAddresses(p.back.host(9))} {
 		must.NoError(t, r.table.EditService(s))
 		must.NoError(t, r.table.EditDestination(s.ServiceKey, p.server()))
@@ -31,9 +33,11 @@ func TestServicesLocalAddresses(t *testing.T) {
 			}
 		}
 	}
+
 	if got := r.openFullNAT(p, lvs.TCP, 1).reply.to.Addr(); got != p.back.host(9) {
 		t.Errorf("a new connection comes from %v, want %v", got, p.back.host(9))
 	}
+
 	r.wantsAtServer(t, "the old connection", old, old.request)
 	r.wantsAtClient(t, "its reply", old, old.reply)
 
@@ -42,11 +46,13 @@ func TestServicesLocalAddresses(t *testing.T) {
 	r.openFullNAT(nat64Pool, lvs.TCP, 1)
 	r.addService(p.front.service(lvs.TCP, masqPort), p.back.destination(serverPort, lvs.Masquerade, 1))
 	r.receive(r.front, p.front.request(lvs.TCP, masqPort).frame(t))
+
 	shared := p.back.host(localHost)
 	want := map[lvs.LocalUse]int{
 		{Service: s.ServiceKey, Addr: shared}: 1, {Service: s.ServiceKey, Addr: p.back.host(9)}: 1,
 		{Service: other.ServiceKey, Addr: shared}: 2, {Service: nat64Pool.service(lvs.TCP).ServiceKey, Addr: shared}: 1,
 	}
+
 	got, err := r.table.CountLocal()
 	must.NoError(t, err)
 	if diff := cmp.Diff(want, got); diff != "" {

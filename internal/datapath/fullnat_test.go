@@ -125,6 +125,7 @@ func TestFullNATAnswers(t *testing.T) {
 			want.from = in.to.Addr()
 			r.wants(what, port, in.frame(t), xdpRedirect, want.frame(t))
 		}
+
 		in, out := f.request, f.reply
 		in.hops = 1
 		out.hops = 1
@@ -142,6 +143,7 @@ func TestFullNATAnswers(t *testing.T) {
 		if f.is64() && in.protocol == lvs.UDP {
 			outMTU -= 8 // the server's fragments get a fragment header
 		}
+
 		answers("large request", r.front, f.front, in, f.front.tooBig, inMTU)
 		answers("large reply", r.back, f.back, out, f.back.tooBig, outMTU)
 	})

@@ -117,6 +117,7 @@ func TestECMPChanges(t *testing.T) {
 
 		return reported
 	}
+
 	m.adopts(t, p.report(0, lvs.StateEstablished, 0))
 	step("adopted", 0, 0, false, 0)
 	step("it moves here", 1, flagACK, false, 0)
@@ -134,6 +135,7 @@ func TestECMPChanges(t *testing.T) {
 	if stuck := step("its ACK has gone elsewhere", 1, 0, false, 1)[0]; stuck.Timeout != stuckLifetime {
 		t.Errorf("the peers keep a handshake for %v", stuck.Timeout)
 	}
+
 	p.routes(flagSYN)
 	step("a flood", 1, 0, false, stuckPerScan)
 }

@@ -194,6 +194,7 @@ func TestAdoptWaits(t *testing.T) {
 	f := families[1]
 	in := r.openConnection(f, lvs.TCP, masqPort)
 	reported := m.changes(t, true)
+
 	r.expireAll()
 	key := f.service(lvs.TCP, masqPort)
 	must.NoError(t, r.table.DeleteService(key))
@@ -201,17 +202,20 @@ func TestAdoptWaits(t *testing.T) {
 	if n, err := m.Adopt(reported); n != 0 || err != nil || m.Waiting() != 1 {
 		t.Fatalf("without its service: adopted %d, waiting %d, %v", n, m.Waiting(), err)
 	}
+
 	r.addService(key, f.destination(serverPort, lvs.Masquerade, 1))
 	m.servers = serverIndex{}
 	if n, err := m.Adopt(nil); n != 1 || err != nil || m.Waiting() != 0 {
 		t.Fatalf("when it comes: adopted %d, waiting %d, %v", n, m.Waiting(), err)
 	}
+
 	r.wants("the client's packet", r.front, in.frame(t), xdpRedirect, f.toServer(in, lvs.Masquerade).frame(t))
 
 	other := f.destination(serverPort, lvs.Masquerade, 1)
 	other.Addr = netip.AddrPortFrom(f.server.Next(), serverPort)
 	must.NoError(t, r.table.AddDestination(key, other))
 	m.servers = serverIndex{}
+
 	ended := reported[0]
 	ended.Destination = other.Addr
 	ended.State = lvs.StateFinWait
@@ -219,6 +223,7 @@ func TestAdoptWaits(t *testing.T) {
 	if n, err := m.Adopt([]lvs.SyncedConnection{ended}); n != 0 || err != nil {
 		t.Errorf("the end of an older connection: adopted %d, %v", n, err)
 	}
+
 	moved := reported[0]
 	moved.Destination = other.Addr
 	if n, err := m.Adopt([]lvs.SyncedConnection{moved}); n != 1 || err != nil {

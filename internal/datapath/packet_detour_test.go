@@ -81,12 +81,14 @@ func TestTunnelInTunnel(t *testing.T) {
 	peer := links.Device(t, frontName+"_peer").Attrs().Index
 	permanent(t, peer, f.vip.String(), frontMAC)
 	must.NoError(t, writeSettings(map[string]string{"net/ipv6/conf/default/disable_ipv6": "1"})) // keeps new devices quiet
+
 	pools := tunnelPools()
 	p := pools[slices.IndexFunc(pools, func(p tunnelPool) bool { return p.name == "gre-csum IPv4 in IPv6" })]
 	device := &netlink.Vxlan{
 		LinkAttrs: netlink.LinkAttrs{Name: "vxlan"}, VxlanId: 1, VtepDevIndex: peer,
 		Group: f.vip.AsSlice(), Port: int(p.port),
 	}
+
 	must.NoError(t, netlink.LinkAdd(device))
 	must.NoError(t, netlink.LinkSetUp(device))
 	client := newCable(t, device.Name)
@@ -97,6 +99,7 @@ func TestTunnelInTunnel(t *testing.T) {
 	if got := maskTunnel(t, back.next(t)); !bytes.HasSuffix(got, in.frame(t)) {
 		t.Errorf("got\n%x\nwant it to end with\n%x", got, in.frame(t))
 	}
+
 	o, frame = in.offloaded(t, len(in.payload)/2)
 	client.send(t, o, frame)
 	must.Eventually(t, "the GSO packet is counted", func() bool { return r.outcomes()["drop resize"] == 1 })

@@ -25,10 +25,12 @@ func (r *rig) receiveSplit(t *testing.T, ifindex int, frame []byte, first int) (
 		DataOut: make([]byte, len(frame)+1024),
 		Context: xdpContext{DataEnd: uint32(first), IngressIfindex: uint32(ifindex)},
 	}
+
 	verdict, err := r.objects.DroverXdp.Run(&atXDP)
 	if errors.Is(err, unix.EINVAL) {
 		t.Skip("before Linux 6.18, a test run can't choose the length of the first buffer")
 	}
+
 	must.NoError(t, err)
 	if verdict != xdpPass {
 		return verdict, atXDP.DataOut
@@ -39,6 +41,7 @@ func (r *rig) receiveSplit(t *testing.T, ifindex int, frame []byte, first int) (
 		DataOut: make([]byte, len(frame)+1024),
 		Context: skbContext{IngressIfindex: uint32(ifindex), Ifindex: uint32(ifindex)},
 	}
+
 	verdict, err = r.borrowed.programsAtTC(t).TakeFromXdp.Run(&atTC)
 	must.NoError(t, err)
 	return asXDP[int32(verdict)], atTC.DataOut
@@ -113,10 +116,12 @@ func TestMissedFrames(t *testing.T) {
 		must.NoError(t, unix.Send(front, in.frame(t), 0))
 		wantFrames(t, back, f.toServer(in, lvs.Masquerade).frame(t))
 	})
+
 	r.wantFallback(t, r.front, "its driver hides frames from XDP")
 
 	attachForTest(t, r.objects.DroverXdp, frontName)
 	must.NoError(t, forgetMissedFrames(r.objects.Cards))
+
 	host := listen(t, frontName)
 	r.each(t, func(t *testing.T, f family, p lvs.Protocol) {
 		before := r.outcomes()["pass not_ours"]
@@ -133,6 +138,7 @@ func TestMissedFrames(t *testing.T) {
 			t.Errorf("a frame for the host is counted %d times", n)
 		}
 	})
+
 	r.wantFallback(t, r.front, "")
 }
 

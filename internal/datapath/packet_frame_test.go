@@ -79,7 +79,7 @@ func (s ipPacket) fragments(t testing.TB, sizes ...int) [][]byte {
 		n := sizes[0]
 		frames = append(frames, s.fragment(t, data[:n], offset, len(data) > n))
 		data = data[n:]
-		offset = offset + n
+		offset += n
 	}
 
 	return frames

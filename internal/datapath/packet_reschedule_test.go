@@ -34,21 +34,25 @@ func TestReschedule(t *testing.T) {
 			if c.tune != "" {
 				r.tune(c.tune, c.value)
 			}
+
 			key := lvs.ServiceKey{Protocol: lvs.TCP, Addr: netip.MustParseAddrPort("192.0.2.100:80"), Family: lvs.IPv4}
 			if c.udp {
 				key.Protocol = lvs.UDP
 			}
+
 			service := lvs.Service{ServiceKey: key, Scheduler: "rr"}
 			if c.persistent {
 				service.Flags = lvs.Persistent
 				service.Timeout = time.Minute
 			}
+
 			servers := []netip.AddrPort{old: realServer(old, lvs.IPv4), other: realServer(other, lvs.IPv4)}
 			server := func(n int, weight int32) lvs.Destination {
 				return lvs.Destination{Addr: servers[n], Forwarding: lvs.DirectRoute, Weight: weight}
 			}
 			must.NoError(t, r.table.AddService(service))
 			must.NoError(t, r.table.AddDestination(key, server(old, 1)))
+
 			f := flow{key.Protocol, netip.MustParseAddrPort("203.0.113.9:40000"), key.Addr}
 			r.clientPackets(f, flagSYN, flagACK, flagFIN|flagACK)
 
@@ -58,6 +62,7 @@ func TestReschedule(t *testing.T) {
 			} else {
 				must.NoError(t, r.table.EditDestination(key, server(old, 0)))
 			}
+
 			var got netip.AddrPort
 			if verdict, _ := r.receive(r.front, f.frame(frontMAC, flagSYN)); verdict == xdpRedirect {
 				got = r.serverOfClient(f.from)

@@ -75,6 +75,7 @@ func TestReconcile(t *testing.T) {
 	if s, err := ReadStatus(); err != nil || len(s.Detached) != 1 {
 		t.Errorf("the status of an interface that is back: %+v, %v", s, err)
 	}
+
 	wantReconciled(t, "created again", "a:tc")
 
 	for kind, name := range map[*hookKind]string{&entryHook: "a", &egressHook: "a", &localHook: "lo"} {
@@ -87,6 +88,7 @@ func TestReconcile(t *testing.T) {
 
 		wantReconciled(t, "without the hook "+kind.name, "a:tc")
 	}
+
 	must.NoError(t, sysctl.Set("net/ipv6/conf/all/forwarding", "0"))
 	wantReconciled(t, "after sysctl -p", "a:tc")
 
@@ -111,6 +113,7 @@ func TestReconcile(t *testing.T) {
 		links.AddVeth(t, name, name+"_peer")
 		links.AddAddress(t, name, address)
 	}
+
 	wantReconciled(t, "not named, and not needed", "a:tc")
 	server := at("198.51.100.10:80")
 	server.Forwarding = lvs.Masquerade
@@ -118,6 +121,7 @@ func TestReconcile(t *testing.T) {
 	if attached, err := f.attachedInterfaces(); err != nil || len(attached) != 2 {
 		t.Errorf("after adding a NAT server behind b: %v, %v", attached, err)
 	}
+
 	links.AddAddress(t, "c", ruleKey.Addr.Addr().String()+"/32")
 	wantReconciled(t, "the VIP on c", "a:tc b:tc c:tc")
 	wantReconciled(t, "a VIP to come on d", "a:tc b:tc c:tc d:tc", "d")

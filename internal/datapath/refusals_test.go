@@ -37,6 +37,7 @@ func TestRefusals(t *testing.T) {
 		other, ends := refusingScene(t, spliceConnections)
 		other.sendCounted(t, ends[frontName], in.frame(t), "forward route")
 	})
+
 	must.NoError(t, r.objects.XdpPorts.Delete(uint32(r.back))) // as if it ran another program
 	byBack := in
 	byBack.destination = backMAC
@@ -45,13 +46,16 @@ func TestRefusals(t *testing.T) {
 	r.sendCounted(t, ends[frontName], in.frame(t), "drop device")
 	must.NoError(t, unix.Send(ends[frontName], in.frame(t), 0))
 	wantFrames(t, ends[backName], f.toServer(in, lvs.DirectRoute).frame(t))
+
 	got, err := readRefusals(&r.objects.directorMaps)
 	must.NoError(t, err)
+
 	want := []Refusal{{backName, "it takes no frames from XDP", 1}}
 	older := []Refusal{{backName, "it has no transmit queue for XDP", 1}} // before Linux 6.3
 	if diff := cmp.Diff(want, got); diff != "" && !slices.Equal(older, got) {
 		t.Errorf("refusals (-want +got):\n%s", diff)
 	}
+
 	counted, err := readCounters(r.objects.Outcomes, r.objects.Lanes)
 	must.NoError(t, err)
 	if n := Forwarded(counted); n != 2 {

@@ -67,6 +67,7 @@ func TestInterfaceMovedAway(t *testing.T) {
 	mountedFolder(t)
 	links.AddVeth(t, frontName, "front_peer")
 	links.AddVeth(t, backName, "back_peer")
+
 	_, err := Load(Options{Interfaces: []string{frontName, backName}, Connections: minConnections})
 	must.NoError(t, err)
 	var there netns.NsHandle
@@ -74,21 +75,25 @@ func TestInterfaceMovedAway(t *testing.T) {
 	in(func() { there, err = netns.Get() })
 	must.NoError(t, err)
 	defer there.Close()
+
 	must.NoError(t, netlink.LinkSetNsFd(links.Device(t, frontName), int(there)))
 
 	table, err := Open(true)
 	if err != nil {
 		t.Fatalf("open to change: %v", err)
 	}
+
 	must.NoError(t, table.Close())
 	status, err := ReadStatus()
 	must.NoError(t, err)
+
 	want := []Interface{{Name: backName, Index: links.Device(t, backName).Attrs().Index, Mode: pins.ModeGeneric, Hook: pins.TC, Why: pins.VirtualDevice.String()}}
 	want[0].EffectiveHook = want[0].Hook
 	want[0].EffectiveWhy = want[0].Why
 	if diff := cmp.Diff(want, status.Interfaces); diff != "" {
 		t.Errorf("interfaces (-want +got):\n%s", diff)
 	}
+
 	must.NoError(t, Unload())
 	in(func() {
 		front := Interface{Index: links.Device(t, frontName).Attrs().Index}

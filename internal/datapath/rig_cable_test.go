@@ -172,8 +172,8 @@ func putLength(field []byte, length int) {
 func (s ipPacket) segments(size int) (all []ipPacket) {
 	for s.payload = range slices.Chunk(s.payload, size) {
 		all = append(all, s)
-		s.number = s.number + 1
-		s.offset = s.offset + uint32(size)
+		s.number++
+		s.offset += uint32(size)
 	}
 	return all
 }

@@ -185,14 +185,17 @@ func zeroRows(m *ebpf.Map, rows uint32) error {
 	for i := range keys {
 		keys[i] = uint32(i)
 	}
+
 	batch := updateBatch{
 		keys: uint64(uintptr(unsafe.Pointer(&keys[0]))), values: uint64(uintptr(unsafe.Pointer(&zeroValues[0]))),
 		count: uint32(len(keys)), fd: uint32(m.FD()),
 	}
+
 	_, _, errno := unix.Syscall(unix.SYS_BPF, bpfMapUpdateBatch, uintptr(unsafe.Pointer(&batch)), unsafe.Sizeof(batch))
 	runtime.KeepAlive(keys)
 	if errno != 0 {
 		return fmt.Errorf("write zeros to %s: %w", m, errno)
 	}
+
 	return nil
 }

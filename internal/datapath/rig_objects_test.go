@@ -58,6 +58,7 @@ var editRigSpec = func(*ebpf.CollectionSpec) {}
 
 func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 	t.Helper()
+
 	spec, err := sizedSpec(connections)
 	must.NoError(t, err)
 	editRigSpec(spec)
@@ -65,12 +66,14 @@ func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 		spec.Maps[directorMapSplices].MaxEntries = connections + 1
 		spec.Maps[directorMapSynAcks].MaxEntries = synAckRows
 	}
+
 	origin := newOrigin()
 	origin.HashSeed = newSeed() // it decides which connections collide in a full table
 	objects, err := makeObjects(spec, origin.HashSeed, func(m *directorMaps) error {
 		return errors.Join(setDefaults(m.Controls), writeOrigin(m.Origins, origin))
 	})
 	must.NoError(t, err)
+
 	o := &rigObjects{
 		directorObjects: objects,
 		connections:     connections,

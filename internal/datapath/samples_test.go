@@ -56,13 +56,16 @@ func TestSampleFollowsBothSides(t *testing.T) {
 		c.turn(50)
 		c.fromClient(tcpSegment{flags: "A", seq: clientISN + 1, data: get})
 		c.fromServer(tcpSegment{flags: "A", ack: clientISN + 1 + uint32(len(get)), data: answer})
+
 		for range 4 {
 			c.fromServer(tcpSegment{flags: "A", seq: uint32(len(answer)), ack: clientISN + 1 + uint32(len(get)), data: strings.Repeat("x", 1100)})
 		}
+
 		c.turn(75)
 		c.fromClient(tcpSegment{flags: "A", seq: clientISN + 1 + uint32(len(get)), ack: uint32(len(answer))}.with(nop, nop, sack(2000, 2100)))
 		client = lvs.Side{Packets: 3, SYNs: 1, ACK: true, Bytes: 18, Opening: "GET ", Acked: 34, Gap: true, Gaps: 1, Waited: 75 * time.Millisecond}
 		server = lvs.Side{Packets: 6, SYNs: 1, ACK: true, Bytes: 1134, Opening: "HTTP", Status: "503", Repeats: 3, RepeatSize: 1100, Resent: 3, Acked: 18, Greeted: true}
+
 		s := c.wantsSides("data", client, server)
 		after := func(at time.Time) time.Duration { return at.Sub(s.Began).Round(25*time.Millisecond) / time.Millisecond }
 		got := []time.Duration{after(s.FromClient.SentAt), after(s.FromClient.AckedAt), after(s.FromClient.LastAt), after(s.FromServer.LastAt)}

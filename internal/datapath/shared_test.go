@@ -19,6 +19,7 @@ import (
 // checkSharing checks that readers share a view after KeepOpen, and still see each change. It unloads the data path.
 func checkSharing(t *testing.T, f folder) {
 	t.Helper()
+
 	shares := func() bool { return must.Get(Open(false)).Close() == nil && SharedNamespace() == f.Namespace() }
 	stop := KeepOpen()
 	must.Eventually(t, "a shared view", shares)
@@ -26,11 +27,14 @@ func checkSharing(t *testing.T, f folder) {
 	if shares() {
 		t.Fatal("a view is shared after stop")
 	}
+
 	defer KeepOpen()()
+
 	must.Eventually(t, "a shared view", shares)
 	reader := must.Get(Open(false))
 	other := must.Get(Open(false))
 	defer reader.Close()
+
 	must.NoError(t, errors.Join(other.Close(), other.Close()))
 	if reader.view != other.view || reader.sharers.Load() != 1 {
 		t.Fatalf("the readers have the views %p and %p, with %d sharers",
@@ -72,14 +76,17 @@ func checkSharing(t *testing.T, f folder) {
 
 	h, err := Reconcile()
 	must.NoError(t, err)
+
 	pinned, _ := filepath.Glob(f.Pin(pins.HookPrefix + "*"))
 	if h.links == nil || len(h.links) == 0 && len(pinned) > 0 || !h.links.Attached() {
 		t.Errorf("Holds polls %v, and the links are %v", h.links, pinned)
 	}
+
 	must.NoError(t, os.Rename(f.Pin(pins.ReadyPin), f.Pin("away")))
 	if h.Holds() {
 		t.Error("a data path that is being unloaded holds")
 	}
+
 	must.NoError(t, os.Rename(f.Pin("away"), f.Pin(pins.ReadyPin)))
 	held := h.Holds()
 	must.NoError(t, sysctl.Set(loopback.Sysctls[3], "0"))
@@ -92,10 +99,12 @@ func checkSharing(t *testing.T, f folder) {
 	if v := sharedView(); v != nil || SharedNamespace() != 0 {
 		t.Error("the view is still shared after a pin has changed")
 	}
+
 	must.NoError(t, Unload())
 	if _, err := Open(false); !errors.Is(err, ErrNotLoaded) {
 		t.Errorf("opening an unloaded data path: %v", err)
 	}
+
 	_, err = reader.Services() // its maps stay open
 	must.NoError(t, err)
 }

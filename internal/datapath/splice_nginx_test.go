@@ -27,6 +27,7 @@ func (s *site) startNginx(t *testing.T, ports []uint16) {
 	for _, port := range ports {
 		fmt.Fprintf(&listen, "listen [::]:%d ipv6only=off deferred proxy_protocol;\n", port)
 	}
+
 	folder := t.TempDir()
 	must.NoError(t, os.WriteFile(filepath.Join(folder, "nginx.conf"), []byte(`daemon off; master_process off; user root; pid nginx.pid;
 		events { worker_connections 1024; }
@@ -38,6 +39,7 @@ func (s *site) startNginx(t *testing.T, ports []uint16) {
 				return 200 "$proxy_protocol_addr $proxy_protocol_port $proxy_protocol_server_addr $proxy_protocol_server_port $request_length";
 			}
 		}`), 0o644))
+
 	nginx := exec.Command("nginx", "-p", folder, "-c", "nginx.conf", "-e", "stderr")
 	nginx.Stderr = t.Output()
 	s.server(func() { must.NoError(t, nginx.Start()) })
@@ -45,6 +47,7 @@ func (s *site) startNginx(t *testing.T, ports []uint16) {
 		must.NoError(t, nginx.Process.Kill())
 		_ = nginx.Wait() // it was killed
 	})
+
 	must.Eventually(t, "nginx listens", func() bool { // it writes the file after it has bound its ports
 		_, err := os.Stat(filepath.Join(folder, "nginx.pid"))
 		return err == nil

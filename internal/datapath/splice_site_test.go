@@ -228,10 +228,12 @@ func TestSlowSplicedOddServers(t *testing.T) {
 				clients["ICMP, "+p.name+", "+mode] = func() error { return s.isRefused(rejected) }
 			}
 		}
+
 		s.server(func() {
 			shell(t, settings+"echo 0 > icmp_ratelimit; echo 0 > ../ipv6/icmp/ratelimit")
 			filter(t, rejects)
 		})
+
 		s.together(t, clients)
 	})
 }

@@ -91,11 +91,11 @@ func TestSynProxyBadCookies(t *testing.T) {
 			"a larger MSS":   func(s *tcpSegment) { s.ack += 1 << 24 },
 			"another scale":  func(s *tcpSegment) { s.ack += 1 << 28 },
 			"after a lost byte": func(s *tcpSegment) {
-				s.seq = s.seq + 1
+				s.seq++
 				s.data = "ET"
 			},
 			"data in the SYN's": func(s *tcpSegment) {
-				s.seq = s.seq - 1
+				s.seq--
 				s.data = "x"
 			},
 			"RST":     func(s *tcpSegment) { s.flags = "RA" },

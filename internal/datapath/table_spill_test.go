@@ -54,20 +54,24 @@ func TestInheritedTable(t *testing.T) {
 	conns, err := mapEntries(&r.objects.directorMaps)
 	must.NoError(t, err)
 	defer conns.close() //nolint:errcheck // the memory goes with the maps
+
 	for i := range uint32(2 * old) {
 		conns.at(i + 1).Dest = i
 	}
+
 	must.NoError(t, r.objects.Pool.Put(uint32(0), directorPool{Head: 2 * old, Fresh: 2 * old}))
 	must.NoError(t, inheritEntries(&r.objects.directorMaps))
 
 	sets := slices.Clone(conns.sets.elements)
 	r.handshakes(client, 0, old)
+
 	for i, word := range conns.sets.elements {
 		if word%oneSpill != sets[i]%oneSpill {
 			t.Fatalf("set %d has changed beside the older version: %#x", i, word)
 		}
 		conns.sets.elements[i] = sets[i] // which marks no server's set
 	}
+
 	if head := uint32(r.pool().Head); head != old {
 		t.Errorf("the free list begins at %d, want %d", head, old)
 	}
@@ -83,9 +87,11 @@ func TestInheritedTable(t *testing.T) {
 			r.bothWays(client(i))
 		}
 	}
+
 	if room := r.room(); room != (directorRoom{}) {
 		t.Errorf("the takeover does not end: %+v", room)
 	}
+
 	r.handshakes(client, open, capacity-1)
 	r.auditToTheEnd()
 }

@@ -69,15 +69,18 @@ func TestUnknownInFlood(t *testing.T) {
 	m.changes(t, false)
 	p.routeOf(p.flowOf(9).frame(frontMAC, flagSYN))
 	p.routeOf(p.flowOf(9).frame(frontMAC, flagACK))
+
 	synced := m.changes(t, false)
 	synced[0].Client = p.flowOf(2).from
 
 	rows, err := mapWords(p.objects.Waiters)
 	must.NoError(t, err)
 	defer rows.close() //nolint:errcheck // it is written
+
 	for i := range rows.elements {
 		rows.elements[i] = uint64(p.now)<<32 | 2 // no client has this tag
 	}
+
 	p.stray(1, 100, resets)
 	p.syncIsBehind()
 	p.stray(1, 100, waits)

@@ -15,6 +15,7 @@ func fullNATFacts(services int, local ...netip.Addr) *Facts {
 		s.service.Local = lvs.NewLocalAddresses(local...)
 		f.servers = append(f.servers, s)
 	}
+
 	return f
 }
 

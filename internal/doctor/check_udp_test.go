@@ -13,8 +13,8 @@ func TestUDPReplies(t *testing.T) {
 	exchange := func(requests, replies uint64) func(*site) {
 		return func(s *site) {
 			stats := &s.Services[0].Destinations[1].Stats
-			stats.InPkts = stats.InPkts + requests
-			stats.OutPkts = stats.OutPkts + replies
+			stats.InPkts += requests
+			stats.OutPkts += replies
 		}
 	}
 

@@ -122,7 +122,7 @@ func (s *site) connect(client netip.Addr, forged bool) {
 
 	d.Stats.Conns++
 	if works && nat {
-		d.Stats.OutPkts = d.Stats.OutPkts + 1
+		d.Stats.OutPkts++
 		d.Stats.Rate.OutBPS = 1
 	}
 

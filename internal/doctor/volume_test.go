@@ -35,7 +35,7 @@ func TestVolume(t *testing.T) {
 		now := time.Now()
 		for i, s := range steps {
 			for range s.seconds {
-				conns = conns + uint64(s.rate)
+				conns += uint64(s.rate)
 				now = now.Add(time.Second)
 				v.count(conns, now)
 			}

@@ -19,6 +19,7 @@ func TestHostCache(t *testing.T) {
 	c := &hostCache{}
 	far := netip.MustParseAddr("198.51.100.7")
 	defer func() { c.watcher.Close() }()
+
 	await := func(what string, done func(*Host) bool) {
 		t.Helper()
 
@@ -29,12 +30,14 @@ func TestHostCache(t *testing.T) {
 			return err == nil && done(&h)
 		})
 	}
+
 	own := netip.MustParseAddr("192.0.2.1")
 	await("the links", func(h *Host) bool { return h.links["a"].arp })
 	links.AddAddress(t, "a", "192.0.2.1/24")
 	await("a new address", func(h *Host) bool { return h.Holds(own) })
 	links.AddRoute(t, "198.51.100.0/24", "192.0.2.2")
 	await("a new route", func(h *Host) bool { return h.routes[far].device == "a" })
+
 	await("the same host twice", func(*Host) bool {
 		before := c.host.Load()
 		h, _ := c.read()
@@ -51,6 +54,7 @@ func TestHostCache(t *testing.T) {
 			t.Errorf("%+v: isRenewal returns %t", change, !want)
 		}
 	}
+
 	must.NoError(t, netlink.AddrDel(a, must.Get(netlink.ParseAddr("192.0.2.1/24"))))
 	await("a deleted address", func(h *Host) bool { return !h.Holds(own) && h.routes[far].device == "" })
 }

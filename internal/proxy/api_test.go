@@ -20,6 +20,7 @@ func TestOverrides(t *testing.T) {
 	b := addressOf(backend(t, "b"))
 	agent := freePort(t)
 	f := start(t, site(freePort(t), a, b)+"proxy {\nagent_check "+agent+"\n}\n")
+
 	state := func(server string) string {
 		c := must.Get(dial(agent))
 		defer c.Close()
@@ -27,10 +28,12 @@ func TestOverrides(t *testing.T) {
 		fmt.Fprintln(c, "web", server)
 		return strings.TrimSpace(string(must.Get(io.ReadAll(c))))
 	}
+
 	set := func(r OverrideRequest) {
 		r.RealServer = a
 		must.Get(f.api.Override(t.Context(), r))
 	}
+
 	expect(t, "at first", state(a), "ready up 100%")
 	expect(t, "another server", state("192.0.2.1:80"), "down #unknown server")
 	set(OverrideRequest{Weight: new(int32(3))})

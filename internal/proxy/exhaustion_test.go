@@ -77,9 +77,11 @@ func (e exhaustion) run(t *testing.T) {
 		}
 	}))
 	t.Cleanup(server.Close)
+
 	timeout := map[bool]string{false: " 60\n", true: " 1\n"}[e.timeouts]
 	f := start(t, site(freePort(t)+"\nclient_read_timeout"+timeout+"client_write_timeout"+timeout, addressOf(server))+"proxy {\nheader_timeout"+timeout+"}\n")
 	pid := f.upgrade() // so that it has a process to itself
+
 	<-f.ended
 
 	var clients sync.WaitGroup
@@ -90,17 +92,20 @@ func (e exhaustion) run(t *testing.T) {
 			_ = c.out.Flush()
 		})
 	}
+
 	const visitor = "GET /visitor HTTP/1.1\r\nHost: x\r\n\r\n"
 	expect(t, "a visitor meanwhile", once(f.address, visitor), "a")
 	if e.unread && !engine.IsStandard() {
 		must.Eventually(t, "the requests are given up", func() bool { return reached.Load() >= 2*e.requests && running.Load() == 0 })
 	}
+
 	clients.Wait()
 	for _, c := range flooders {
 		if seen, ok := c.await(e.end); !ok && !engine.IsStandard() {
 			t.Errorf("got %q, want %q", seen, e.end)
 		}
 	}
+
 	expect(t, "a visitor afterwards", once(f.address, visitor), "a")
 
 	memory, cpu := usageOf(pid)

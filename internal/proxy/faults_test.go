@@ -21,6 +21,7 @@ func TestOwnFaultsAreProblems(t *testing.T) {
 			buffer_requests
 			path /staff { basic_auth Staff %[1]s/users } }
 		`, folder, strings.Replace(addressOf(backend(t, "a")), ":", " ", 1), port)
+
 	c, _, err := proxyconf.Parse("f", "drover {\n"+blocks+"}")
 	must.NoError(t, err)
 	expect(t, "check", strings.Contains(fmt.Sprint(CheckFiles("f", c)), "buffer_folder: stat"), true)
@@ -33,6 +34,7 @@ func TestOwnFaultsAreProblems(t *testing.T) {
 		response.Body.Close()
 		return response.StatusCode
 	}
+
 	expect(t, "a form", send("/", 100), http.StatusOK)
 	expect(t, "no problem", f.codes(), "ok")
 	expect(t, "an upload", send("/", 100<<10), http.StatusInsufficientStorage)

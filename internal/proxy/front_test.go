@@ -102,9 +102,11 @@ func TestLimits(t *testing.T) {
 	listen := freePort(t)
 	a := addressOf(backend(t, "a"))
 	f := start(t, site(listen, a)+"proxy {\nmax_connections 1\nmax_header 8K\n}\n")
+
 	expect(t, "a long header", once(listen, "GET / HTTP/1.1\r\nHost: x\r\nX: "+strings.Repeat("x", 13<<10)+"\r\n\r\n"), "431 <nil>")
 	first := must.Get(dial(listen))
 	expect(t, "the first client", first.send("POST / HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n"), "100 <nil>")
+
 	second := make(chan string)
 	began := time.Now()
 	go func() { second <- once(listen, plainGet) }()

@@ -32,6 +32,7 @@ func TestFailingServerOnSocket(t *testing.T) {
 			panic(http.ErrAbortHandler)
 		}
 	})
+
 	metrics := freePort(t)
 	f := start(t, fmt.Sprintf(`proxy { metrics %s }
 		site * { pool web
@@ -49,13 +50,16 @@ func TestFailingServerOnSocket(t *testing.T) {
 			}
 		}
 	`, metrics, freePort(t), bad, good))
+
 	must.Eventually(t, "the checks pass", func() bool {
 		s := f.Status().Pools[0].Servers
 		return s[0].Checks[0].HasRun && s[0].Checks[0].Failures == 0 && s[1].Alive
 	})
+
 	for range 10 {
 		expect(t, "body", once(f.address, plainGet), "good")
 	}
+
 	expect(t, "verdict", f.Status().Verdict.Sentence, bad+" of pool web is left out: 3 requests failed in a row; the last got no answer; "+
 		"read its log; it returns when it answers a trial request.")
 	text := scrape(metrics)

@@ -93,6 +93,7 @@ func TestRootsFilesWorkWithoutRoot(t *testing.T) {
 	f.shell(`mkdir www; echo page >www/index.html; printf '#!/bin/sh\nid -u >%s/ran' $PWD >check; chmod +x check
 		echo '[{"targets": ["127.0.0.3:81"]}]' >list.json`)
 	writeCertificate(t, f.folder+"/key", "one.example")
+
 	blocks := strings.ReplaceAll(`proxy {
 		access_log @/log
 	}
@@ -118,14 +119,17 @@ func TestRootsFilesWorkWithoutRoot(t *testing.T) {
 		files @/www
 	}
 	`, "@", f.folder)
+
 	f.write(blocks)
 	cmd := f.spawn(os.Args[0], "separate", f.folder)
 	f.expectNoRoot(cmd.Process.Pid)
 	expect(t, "the helper's warning", f.shell("grep -c WARN.a.warning stderr"), "1")
+
 	for range 2 {
 		expect(t, "a local file", once("127.0.0.1:80", plainGet), "page\n")
 		must.Eventually(t, "the log has the request", func() bool { return f.shell("grep -c GET log; mv log old") == "1" })
 	}
+
 	must.Eventually(t, "the script has run, and the list is stored", func() bool { return f.shell("cat ran; ls found/lists") == "0\nweb.json" })
 
 	blocks = strings.Replace(blocks, "127.0.0.1:80 plain", ":80 plain\nlisten :443 tls\ncertificate "+f.folder+"/key", 1)
@@ -136,6 +140,7 @@ func TestRootsFilesWorkWithoutRoot(t *testing.T) {
 		"curl -s -o /dev/null -w '%{http_code}' -X POST --noproxy '*' --unix-socket sock http://proxy/v1/reload; chmod 700 ."), "403")
 	f.write(strings.Replace(blocks, "/www", "/alias", 1))
 	f.shell("ln -s . alias")
+
 	_, err := f.api.Reload(t.Context())
 	expect(t, fmt.Sprint("a site that serves its key: ", err), strings.Contains(fmt.Sprint(err), "would serve its private key"), true)
 
@@ -152,12 +157,15 @@ func TestUpgradeWithoutRoot(t *testing.T) {
 	listen := freePort(t)
 	blocks := site(listen, addressOf(backend(t, "a")))
 	f.write(blocks + "api_user nobody read\n")
+
 	cmd := f.spawn(os.Args[0], "separate", f.folder)
 	l := startLoad(t, listen)
 	f.write("mistake\n")
+
 	_, err := f.api.Upgrade(t.Context())
 	expect(t, "an upgrade that fails", strings.Contains(fmt.Sprint(err), "mistake"), true)
 	f.write(blocks)
+
 	pid := f.upgrade()
 	f.expectNoRoot(pid)
 	_, err = unix.Getxattr(f.folder+"/sock", "system.posix_acl_access", nil)

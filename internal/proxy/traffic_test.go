@@ -32,6 +32,7 @@ func (f *fixture) visit(n int, target string) {
 func TestTrafficIsRecorded(t *testing.T) {
 	broken := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(500) }))
 	defer broken.Close()
+
 	metrics := freePort(t)
 	log := filepath.Join(t.TempDir(), "access.log")
 	f := start(t, site(freePort(t), addressOf(broken))+"proxy {\nmetrics "+metrics+"\naccess_log "+log+"\n}\n")
@@ -41,6 +42,7 @@ func TestTrafficIsRecorded(t *testing.T) {
 	r := must.Get(f.api.Sites(t.Context(), traffic.Query{Site: "*"}))
 	expect(t, "path", r.Busiest[0].Path, "/cart")
 	expect(t, "summary", f.api.Summary(t.Context()).Sites[0].Failing, true)
+
 	text := scrape(metrics)
 	for _, line := range []string{
 		`requests_total{code="5xx",site="*"} 10`, `latency_seconds_count{site="*"} 10`, `problems{code="proxy_site_failing",level="critical"} 1`,
@@ -48,6 +50,7 @@ func TestTrafficIsRecorded(t *testing.T) {
 	} {
 		expect(t, line, strings.Contains(text, "\ndrover_proxy_"+line+"\n"), true)
 	}
+
 	f.ReopenLog()
 	f.visit(1, "/cart?secret=1")
 	f.stop()

@@ -58,17 +58,20 @@ func TestUnixSocketFile(t *testing.T) {
 	stale.SetUnlinkOnClose(false)
 	stale.Close()
 	defer must.Get(net.Listen("unix", folder+"/live")).Close()
+
 	must.NoError(t, os.WriteFile(folder+"/file", nil, 0o600))
 
 	f := start(t, at("a"))
 	expect(t, "address", f.address, "unix:"+folder+"/a")
 	expect(t, "mode", must.Get(os.Stat(folder+"/a")).Mode().Perm(), os.FileMode(0o666))
+
 	for name, want := range map[string]string{"live": "the file is in use", "file": "is no socket", "no/folder": "no such file or directory: expected a folder"} {
 		f.write(at("a", "new", name))
 		if _, err := f.api.Reload(t.Context()); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %s", name, err, want)
 		}
 	}
+
 	expect(t, "files after refusals", fmt.Sprint(exists(folder+"/a"), exists(folder+"/live"), exists(folder+"/file"), exists(folder+"/new")), "true true true false")
 	f.reload(at("b"))
 	expect(t, "a removed listener's file", exists(folder+"/a"), false)

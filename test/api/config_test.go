@@ -17,6 +17,7 @@ import (
 // TestConfiguration: an administrator who is not root edits the file.
 func TestConfiguration(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	admin := accounts["administer"]
 	shown := get[configfile.ConfigText](s, admin, "getConfigText", nil)
@@ -27,14 +28,17 @@ func TestConfiguration(t *testing.T) {
 			t.Fatalf("apply %q: %d %s, want %d", line, got, body, want)
 		}
 	}
+
 	checked := get[api.CheckedDraft](s, admin, "checkConfig", object{"text": edited("lb_alg wlc")})
 	if checked.Refusal == nil || !strings.Contains(fmt.Sprint(checked.Findings), ":26: lb_alg: unknown keyword") {
 		t.Errorf("a typo: %+v", checked)
 	}
+
 	p := get[plan.Plan](s, admin, "planConfig", object{"text": edited("lb_algo wlc")})
 	if len(p.Changes) != 1 || len(p.Others) != 0 {
 		t.Errorf("the plan: %+v", p)
 	}
+
 	apply(422, "lb_alg wlc", 1, 0)
 	apply(403, "quorum_up /bin/true", 1, 0)
 	s.runs("rr", "nothing is recorded")
@@ -54,8 +58,10 @@ func TestConfiguration(t *testing.T) {
 	if _, err := s.Try("director", "drover director -f "+s.file); err == nil {
 		t.Error("a second director has started")
 	}
+
 	s.runs("sed", "applied version 7") // which has not rolled back
 	s.Signal(s.Process("director"), unix.SIGKILL)
+
 	system.Eventually(t, system.Limit, func() string {
 		if err := s.StartServer(t.Context(), "director"); err != nil {
 			return err.Error()
@@ -63,6 +69,7 @@ func TestConfiguration(t *testing.T) {
 		_, err := s.Try("director", "drover config history")
 		return strings.TrimPrefix(fmt.Sprint(err), "<nil>")
 	})
+
 	s.runs("wlc", "restarted before it was confirmed")
 }
 

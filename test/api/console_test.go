@@ -83,11 +83,13 @@ func (b browser) awaits(want, route string) {
 // TestConsole uses the lab of `drover lab up --console`.
 func TestConsole(t *testing.T) {
 	t.Parallel()
+
 	const password = "correct horse battery"
 	c := system.NewCluster(t, lab.Config{Console: true, Directors: 2, Family: lab.V4})
 	consoles := c.Consoles(t.Context())
 	admin := newBrowser(t, consoles[0])
 	other := newBrowser(t, consoles[1])
+
 	admin.gets("200 OK", "POST /console/setup", "token", consoles[0].Token, "user", "admin", "password", password)
 	other.gets("200 OK", "POST /console/setup", "token", consoles[1].Token, "user", "admin", "password", password)
 	other.awaits(`"name":"rs3"`, "GET /v1/machines")
@@ -111,6 +113,7 @@ func TestConsole(t *testing.T) {
 			}
 		}
 	}
+
 	user.gets("200 OK", "POST /v1/drain", "service", "192.0.2.100:80", "server", "192.0.2.13:80", "reason", "new kernel")
 	admin.awaits(`"user":"operate","from":"127.0.0.1","via":"uid 65530","role":"operate","reason":"new kernel"`, "GET /v1/audit")
 
@@ -118,6 +121,7 @@ func TestConsole(t *testing.T) {
 		Text    string
 		Version int
 	}
+
 	must.NoError(t, json.Unmarshal([]byte(strings.TrimPrefix(admin.ask("GET /v1/config/text"), "200 OK")), &file))
 	admin.gets("403 Forbidden", "POST /v1/config/apply", "version", file.Version, "text", strings.Replace(file.Text, "weight 3", "notify_up /bin/true", 1))
 	admin.gets("200 OK", "POST /v1/config/apply", "version", file.Version, "text", strings.Replace(file.Text, "weight 3", "weight 4", 1))

@@ -30,14 +30,17 @@ import (
 func TestSlowRollingUpgrade(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	const password = "correct horse battery"
 	c := system.NewCluster(t, lab.Config{Console: true, Directors: 2, Family: lab.V4, Program: release.Program(t, release.V020)})
 	consoles := c.Consoles(t.Context())
 	admin := newBrowser(t, consoles[0])
 	old := newBrowser(t, consoles[1])
+
 	admin.gets("200 OK", "POST /console/setup", "token", consoles[0].Token, "user", "admin", "password", password)
 	old.gets("200 OK", "POST /console/setup", "token", consoles[1].Token, "user", "admin", "password", password)
 	admin.gets("200 OK", "POST /console/users", "name", "clerk", "role", "read", "password", password)
+
 	token := answer[struct{ Secret string }](admin, "POST /console/tokens", "name", "prometheus", "role", "read", "days", 30).Secret
 	key := answer[struct{ Key string }](admin, "POST /console/totp/key").Key
 	code := func(at time.Time) string {
@@ -45,16 +48,19 @@ func TestSlowRollingUpgrade(t *testing.T) {
 		must.NoError(t, err)
 		return code
 	}
+
 	recovery := answer[[]string](admin, "POST /console/totp/on", "password", password, "code", code(time.Now()))
 	file := answer[struct {
 		Text    string
 		Version int
 	}](admin, "GET /v1/config/text")
+
 	admin.gets("200 OK", "POST /v1/config/apply", "version", file.Version, "text", strings.Replace(file.Text, "weight 3", "weight 4", 1), "reason", "more memory")
 	stored := map[string][]json.RawMessage{"GET /v1/audit": nil, "GET /console/audit": nil, "GET /console/tokens": nil, "GET /v1/config/history": nil}
 	for route := range stored {
 		stored[route] = entries(admin, route)
 	}
+
 	first := admin.ask(fmt.Sprint("GET /v1/config/text?version=", file.Version))
 
 	must.NoError(t, c.Upgrade(t.Context(), "director1", system.Program()))
@@ -64,14 +70,17 @@ func TestSlowRollingUpgrade(t *testing.T) {
 	admin.gets("code_needed", "POST /console/login", "user", "admin", "password", password)
 	admin.gets("200 OK", "POST /console/login", "user", "admin", "password", password, "code", code(time.Now().Add(30*time.Second)))
 	newBrowser(t, consoles[0]).gets("200 OK", "POST /console/login", "user", "admin", "password", password, "code", recovery[0])
+
 	clerk := newBrowser(t, consoles[0])
 	clerk.gets("200 OK", "POST /console/login", "user", "clerk", "password", password)
 	clerk.gets("403 Forbidden", "GET /console/users")
+
 	for route, all := range stored {
 		for _, entry := range all {
 			admin.gets(string(entry), route)
 		}
 	}
+
 	admin.gets(first, fmt.Sprint("GET /v1/config/text?version=", file.Version))
 	script := newBrowser(t, consoles[0])
 	script.client.Transport = bearer{token, script.client.Transport}

@@ -80,11 +80,13 @@ func TestAgentRetries(t *testing.T) {
 
 func TestReplicaTakesBackup(t *testing.T) {
 	t.Parallel()
+
 	primary := newShop(t)
 	replica := primary.replica()
 	const lines = "verify never\nincremental never\nserver_name "
 	primary.lines = lines + "a"
 	replica.lines = lines + "b"
+
 	stopPrimary := primary.agent()
 	stopReplica := replica.agent()
 	replica.waitForStatus("there is a backup", func(st backup.PartState) bool { return st.Last != nil && len(st.Servers) == 2 })

@@ -9,15 +9,18 @@ import (
 func TestSlowAppendOnlyStore(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t)
 	r := s.bySSH()
 	program := sharedPath(t, "drover")
 	store := func(arguments string) string { return s.sh(program + " backup " + arguments) }
+
 	s.sh(`mkdir repo; sed -i 's|^|restrict,command="` + program + " backup serve " + s.path("repo") + `" |' ` + r.AuthorizedKeys)
 	s.encrypt()
 	s.lines += "keep_full 1\nidentity " + s.path("key")
 	s.sh("echo confidential >srv/www/confidential")
 	s.sql("CREATE TABLE shop.confidential SELECT 'confidential' c")
+
 	first := s.run("full").ID
 	says(t, store("append-only repo 30d"), "keeps 30 days")
 	s.order("confidential")
@@ -27,6 +30,7 @@ func TestSlowAppendOnlyStore(t *testing.T) {
 	same(t, "why it is a full one", "", s.run("incremental").WhyFull)
 	says(t, s.drover("verify"), "restore proven")
 	s.order("only in the log")
+
 	want := s.dump()
 	then := mark()
 	s.sql("DROP TABLE shop.orders")
@@ -38,6 +42,7 @@ func TestSlowAppendOnlyStore(t *testing.T) {
 
 	login := " -F login/ssh_config -o Port=" + r.port() + " root@" + r.options.Listen.Addr().String()
 	s.sh("ssh -n" + login + " touch " + s.path("ran") + "; test ! -e ran")
+
 	for _, request := range []string{"rm " + first + "/backup.json", "get " + s.path("key") + " copy"} {
 		says(t, s.sh("! echo "+request+" | sftp -b -"+login+" 2>&1"), "sftp> "+request)
 	}

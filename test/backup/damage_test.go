@@ -14,12 +14,14 @@ func TestSlowDamagedTables(t *testing.T) {
 	onlyOn(t, "MariaDB")
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t)
 	replica := s.replica()
 	s.lines = "takeover 1h"
 	replica.vouch()
 	s.sql("USE shop; CREATE TABLE `first-page` SELECT 1 n; CREATE TABLE no_file SELECT 1 n; CREATE TABLE bad_frm SELECT 1 n;" +
 		"CREATE TABLE isam ENGINE=MyISAM SELECT seq FROM seq_1_to_900; CREATE TABLE aria ENGINE=Aria SELECT seq FROM seq_1_to_900")
+
 	whole := s.run("full").ID
 	want := s.dump()
 	s.sql("SET GLOBAL innodb_fast_shutdown=0")
@@ -32,6 +34,7 @@ func TestSlowDamagedTables(t *testing.T) {
 	}
 
 	s.sql("INSERT shop.customers (id) VALUES (11)")
+
 	for _, kind := range []string{"full", "incremental"} {
 		out := s.exits(1, "run", kind)
 		for _, name := range []string{"orders", "first-page", "no_file", "bad_frm", "isam", "aria"} {
@@ -39,6 +42,7 @@ func TestSlowDamagedTables(t *testing.T) {
 		}
 		says(t, s.exits(1, "verify"), "what it holds passed", "compared: 1 table, 11 rows", `"shop.orders" is damaged`)
 	}
+
 	partial := s.list()[2]
 	same(t, "partial", true, partial.Partial)
 	says(t, s.exits(1, "restore", "--database=shop"), "lacks the damaged table", whole)

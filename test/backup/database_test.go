@@ -123,6 +123,7 @@ func restoreThroughSQL(t *testing.T, vouched bool) {
 
 func TestPointInTime(t *testing.T) {
 	t.Parallel()
+
 	s := newShop(t)
 	s.sql("CREATE TABLE shop.gone (n INT); CREATE DATABASE past; CREATE TABLE past.t (n INT)")
 	s.run("full")
@@ -130,9 +131,11 @@ func TestPointInTime(t *testing.T) {
 	s.run("incremental")
 	s.sql("CREATE USER clerk; GRANT SELECT ON shop.* TO clerk; FLUSH PRIVILEGES; FLUSH BINARY LOGS")
 	s.order("the last second")
+
 	first := s.dump()
 	firstTime := mark()
 	gtids := s.sql(either("SELECT 1", "SELECT @@gtid_executed"))
+
 	s.sql("DROP TABLE shop.orders")
 	says(t, s.drover("restore", "--table=shop.orders", "--folder", s.www, "--to", firstTime), "files have no log")
 	same(t, "before the DROP", first, s.dump())
@@ -150,14 +153,17 @@ func TestPointInTime(t *testing.T) {
 	if onMySQL {
 		same(t, "its GTIDs", gtids, s.sql("SELECT @@gtid_executed"))
 	}
+
 	same(t, "accounts and databases", "clerk", s.sql("SELECT user FROM mysql.user WHERE user IN ('clerk', 'drover_scratch'); SHOW DATABASES LIKE 'past'"))
 	fresh := s.run("incremental")
 	says(t, fresh.WhyFull, "data directory was replaced")
 	s.order("on the new timeline")
+
 	third := s.dump()
 	thirdTime := mark()
 	s.drover("restore", "--database=shop", "--to", secondTime)
 	same(t, "the old timeline", second, s.dump())
+
 	piece := s.sh("cd repo; ls binlog/" + fresh.Database.Position.Log + "/000000000000-*")
 	s.flip(piece, 20)
 	says(t, s.exits(1, "verify", "--depth=hashes"), piece+" is damaged")
@@ -167,6 +173,7 @@ func TestPointInTime(t *testing.T) {
 	s.order("lost with its log")
 	s.resetLogs()
 	s.order("after the gap")
+
 	for _, to := range []string{mark(), "end"} {
 		says(t, s.exits(1, "restore", "--database=shop", "--to", to), "have a gap")
 	}
@@ -306,10 +313,12 @@ func (s *site) settle() {
 func TestSlowDeadMachine(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t)
 	s.encrypt()
 	s.lines = s.lines + "takeover 1s"
 	s.dbLines = "binlog_every 100ms"
+
 	stop := s.agent()
 	s.waitForStatus("the agent has checked a backup", func(st backup.PartState) bool {
 		return st.Last != nil && st.Running == "" && !s.list()[0].Check.Hashed.IsZero()
@@ -317,6 +326,7 @@ func TestSlowDeadMachine(t *testing.T) {
 	s.sh("echo two > srv/www/index.php")
 	same(t, "an incremental backup without the key", "", s.run("incremental").WhyFull)
 	s.order("only in the open log")
+
 	want := s.dump()
 	now := time.Now()
 	s.waitForStatus("the agent has copied the log", func(st backup.PartState) bool { return st.Until.After(now) })

@@ -15,6 +15,7 @@ import (
 func TestSlowReplicasWithFilters(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newSite(t).startDatabase(1)
 	byDatabase := s.replica("--replicate-do-db=shop", "--binlog-format="+either("STATEMENT", "MIXED")) // with STATEMENT, MySQL applies no rows
 	byPattern := s.replica("--replicate-wild-do-table=shop.%", "--replicate-ignore-table=shop.cache")
@@ -23,6 +24,7 @@ func TestSlowReplicasWithFilters(t *testing.T) {
 	renamed.sql(either("", "SET GLOBAL super_read_only=0; ") + "SET sql_log_bin=0; CREATE DATABASE store")
 	s.sql(`CREATE DATABASE shop; USE shop; CREATE TABLE cache (n INT); CREATE TABLE orders (id INT PRIMARY KEY);
 		INSERT cache VALUES (1); INSERT orders SELECT seq FROM ` + upTo(100))
+
 	id := s.run("full").ID
 	check := func(want string) {
 		t.Helper()
@@ -32,6 +34,7 @@ func TestSlowReplicasWithFilters(t *testing.T) {
 			same(t, "a replica", want, r.sql("SELECT COUNT(*) FROM "+database+".orders"))
 		}
 	}
+
 	s.sql("USE shop; DELETE FROM orders WHERE id>10")
 	aside := ask[backup.Restored](s, "restore", "--table=shop.orders").Items[0].Aside
 	same(t, "kept aside", "10", s.sql("SELECT COUNT(*) FROM "+string(aside)+".orders; DROP DATABASE "+string(aside)))

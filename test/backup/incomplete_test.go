@@ -40,17 +40,21 @@ func (s *site) ids() (ids []string) {
 
 func TestMissingMount(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	s.lines = "keep_full 1"
 	s.sh("mkdir disk srv/www/uploads; echo picture > disk/a; cd disk; touch $(seq 20)")
+
 	mount := func() { must.NoError(t, unix.Mount(s.path("disk"), s.www+"/uploads", "", unix.MS_BIND, "")) }
 	unmount := func() { must.NoError(t, unix.Unmount(s.www+"/uploads", unix.MNT_DETACH)) }
 	mount()
+
 	complete := s.run("full").ID
 	says(t, s.exits(1, "restore", "--all", "--dry-run"), "is mounted inside")
 	unmount()
 	s.incomplete("full", "mount srv/www/uploads")
 	s.sh("rm -r state; touch srv/www/uploads/b srv/www/uploads/c") // neither makes Drover forget
+
 	last := s.incomplete("full", "mount srv/www/uploads").ID
 	same(t, "backups", []string{complete, last}, s.ids())
 	says(t, s.drover("status"), "incomplete backup:", `uploads" is no longer mounted`, "--accept")
@@ -137,11 +141,13 @@ func TestUnreadableFile(t *testing.T) {
 func TestSlowDatabaseLacks(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newShop(t)
 	complete := s.run("full").ID
 	s.sql("CREATE USER weak@localhost; GRANT " + strings.Replace(backupGrants, "RELOAD, ", "", 1) + " ON *.* TO weak@localhost")
 	s.dbLines = "user weak"
 	s.sh("echo two > srv/www/index.php")
+
 	m := s.incomplete("incremental", "database")
 	same(t, "the base, chosen before the backup failed", complete, m.Parent)
 	says(t, s.exits(1, "verify"), "INCOMPLETE", "compared: 2 files")

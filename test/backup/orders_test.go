@@ -70,12 +70,14 @@ func (d director) finish(q wire.Request) wire.Record {
 
 func TestOrders(t *testing.T) {
 	t.Parallel()
+
 	s := newShop(t)
 	s.lines = "full never\nincremental never\nverify never\n"
 	s.sql("CREATE DATABASE crm; CREATE TABLE crm.people (id INT PRIMARY KEY) SELECT 1 id; " +
 		"ALTER TABLE shop.orders ADD FOREIGN KEY (customer) REFERENCES crm.people (id) ON DELETE CASCADE")
 	s.run("full")
 	s.sql("DELETE FROM shop.orders WHERE id>41")
+
 	_, err := trust.MakeKeys(s.folder)
 	must.NoError(t, err)
 	d := director{s, freePort()}
@@ -91,6 +93,7 @@ func TestOrders(t *testing.T) {
 	if d.ask(trust.Agent, wire.OrderPath, table, &wire.Reply{}) == nil {
 		t.Error("the agent's own key can give orders")
 	}
+
 	says(t, d.send(wire.OrderPath, map[string]any{"restore": map[string]any{"database": "shop", "newer": true}}).Refusal, "upgrade it")
 	says(t, d.send(wire.PreflightPath, byAnn("", wire.Restore{Database: "typo"})).Refusal, `has no database "typo"`)
 	says(t, d.send(wire.PreflightPath, byAnn("", wire.Restore{Database: "shop", Time: time.Now().Add(time.Hour)})).Refusal, "in the future")
@@ -111,8 +114,10 @@ func TestOrders(t *testing.T) {
 	lock, err := os.Open(s.path("state/backup/change.lock"))
 	must.NoError(t, err)
 	must.NoError(t, syscall.Flock(int(lock.Fd()), syscall.LOCK_EX))
+
 	over := wire.Restore{Folder: s.www, Over: true}
 	same(t, "bytes needed", 9, d.send(wire.PreflightPath, byAnn("", over)).Plan.Restore.Needed)
+
 	for signal, want := range map[syscall.Signal]string{syscall.SIGINT: "was stopped", syscall.SIGKILL: "died meanwhile"} {
 		q := byAnn(signal.String(), over)
 		same(t, "the state", wire.Running, d.send(wire.OrderPath, q).Record.State)
@@ -120,6 +125,7 @@ func TestOrders(t *testing.T) {
 		stop = d.startAgent(allow)
 		says(t, d.send(wire.OrderPath, q).Record.Error, want)
 	}
+
 	must.NoError(t, lock.Close())
 	d.finish(byAnn("over", over))
 	same(t, "the live file", "one", s.sh("cat srv/www/index.php"))

@@ -16,40 +16,49 @@ import (
 // a time is exact all the same.
 func TestSlowUnusualServer(t *testing.T) {
 	tier.Slow(t)
+
 	sharedPath(t, "")
 	t.Setenv("TZ", "XST-8") // for the server alone; this is why the test is not parallel
 	s := newSite(t)
 	s.sh("printf '1;%064d\\n' 1 > keys; printf '%s\\n' 'se cret#' > password; mkdir db")
+
 	layout := []string{
 		"--innodb-page-size=8k", "--innodb-data-file-path=ibdata1:12M;ibdata2:12M:autoextend", "--lower-case-table-names=1",
 		"--plugin-load-add=file_key_management", "--file-key-management-filename=" + s.path("keys"), "--innodb-encrypt-tables=ON", "--innodb-encrypt-log",
 	}
+
 	install := either([]string{"mariadb-install-db", "--no-defaults", "--skip-test-db", "--auth-root-authentication-method=normal", "--innodb-log-file-size=16M"},
 		[]string{database.MySQL() + "/bin/mysqld", "--no-defaults", "--initialize-insecure", "--user=root"})
 	layout = either(layout, layout[:3]) // without encryption
 	if out, err := exec.Command(install[0], slices.Concat(install[1:], []string{"--datadir=" + s.path("db/data"), "--tmpdir=" + s.path("db")}, layout)...).CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v\n%s", install[0], err, out)
 	}
+
 	s.startDatabase(1, append(layout, "--binlog-format=STATEMENT", "--innodb-strict-mode=OFF", "--sql-mode=ANSI_QUOTES", "--div-precision-increment=9",
 		"--default-storage-engine=MyISAM", "--max-allowed-packet=4M", "--explicit-defaults-for-timestamp=OFF", "--loose-sql-safe-updates")...)
 	must.NoError(t, os.Setenv("TZ", "UTC"))
+
 	s.sql(`CREATE DATABASE Shop; USE Shop; CREATE TABLE Scans (id INT PRIMARY KEY, front LONGBLOB, back LONGTEXT) ENGINE=InnoDB;
 		INSERT Scans VALUES (1, REPEAT('\'', 3000000), REPEAT('好', 1000000)), (2, '', NULL);
 		SET explicit_defaults_for_timestamp=1; CREATE TABLE stamps (at TIMESTAMP NOT NULL) ENGINE=InnoDB;
 		CREATE USER saver@localhost IDENTIFIED BY 'se cret#'; GRANT ALL ON *.* TO saver@localhost`)
+
 	s.dbLines = "user saver\npassword_file " + s.path("password")
 	s.run("full")
 	s.sql("INSERT shop.scans VALUES (3, 'new', 'new')")
 	same(t, "why full", "", s.run("incremental").WhyFull)
+
 	columns := ""
 	for i := range 45 { // too wide for innodb_strict_mode
 		columns += fmt.Sprintf("c%d VARCHAR(50), ", i)
 	}
+
 	s.sql("USE shop; CREATE TABLE form (" + columns + "id INT) ENGINE=InnoDB; CREATE TABLE made (at DATETIME, third TEXT); INSERT made VALUES (NOW(), 1/3)")
 	state := func() string {
 		return s.sql(`USE shop; SELECT GROUP_CONCAT(id, MD5(front), IFNULL(MD5(back), '-')) FROM scans; SELECT * FROM made;
 			SHOW CREATE TABLE made; SHOW CREATE TABLE form; SHOW CREATE TABLE stamps`)
 	}
+
 	want := state()
 	then := mark()
 	s.sql("DROP DATABASE shop; SET GLOBAL sql_select_limit=1")

@@ -67,6 +67,7 @@ func TestPair(t *testing.T) {
 	for range 4 {
 		browsers = append(browsers, n.newBrowser(pairService))
 	}
+
 	fetchAll := func(when string) {
 		t.Helper()
 		for _, b := range browsers {
@@ -75,6 +76,7 @@ func TestPair(t *testing.T) {
 			}
 		}
 	}
+
 	fetchAll("by the first director")
 	stopBrowsing := n.newBrowser(pairService).browse()
 
@@ -88,6 +90,7 @@ func TestPair(t *testing.T) {
 	if backup.history.hasHad(pairService.Addr()) {
 		t.Error("the starting BACKUP has taken the VIP")
 	}
+
 	for _, d := range []*director{master, backup} {
 		d.checkXDP()
 		t.Logf("%s: the kernel reported these links as down: %s", d.node, d.history.outages())
@@ -101,6 +104,7 @@ func TestPair(t *testing.T) {
 	for _, c := range master.uplink.cables {
 		c.pull(t)
 	}
+
 	fetchAll("by the second director")
 	t.Logf("open connections went on %.1f s after the MASTER lost its cables", time.Since(pulled).Seconds())
 

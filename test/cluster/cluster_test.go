@@ -51,6 +51,7 @@ func (m *Machine) memory(field string) int {
 
 func TestSlowVotersFollowMembers(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director", "rs1:server")
 	lvs1, rs1 := s.Machines[0], s.Machines[1]
 	rs1.Run("drover cluster status", "2 machines and 1 voter", "Two machines need a third as witness")
@@ -67,6 +68,7 @@ func TestSlowVotersFollowMembers(t *testing.T) {
 	if names, _ := voters(lvs1); slices.Contains(names, "rs2") {
 		rs1, rs2 = rs2, rs1 // from here on, rs1 is the server that votes
 	}
+
 	lvs1.awaitVoters("lvs1", "lvs2", rs1.Name)
 	t.Logf("resident MB: outside %d, client %d, voters %d and %d",
 		outside, rs2.memory("VmRSS"), lvs1.memory("VmHWM"), lvs2.memory("VmHWM"))

@@ -24,6 +24,7 @@ func (m *Machine) moveAsAdvised() {
 
 func TestSlowMachinesMove(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director", "rs1:server", "rs2:server")
 	lvs, rs1 := s.Machines[0], s.Machines[1]
 	for _, m := range []*Machine{rs1, lvs} {
@@ -31,17 +32,21 @@ func TestSlowMachinesMove(t *testing.T) {
 		lvs.awaitVoters("lvs1", "rs1", "rs2")
 		s.Settle()
 	}
+
 	before := rs1.fence()
 
 	t.Log("the whole site moves")
 	for _, m := range s.Machines {
 		m.renumber()
 	}
+
 	lvs.Fails("drover cluster move", "--force")
 	lvs.Run("drover cluster move --force", "paused")
+
 	for _, m := range s.Machines[1:] {
 		m.Await("drover cluster move --director " + lvs.Addr.String())
 	}
+
 	lvs.Await("drover cluster resume")
 	lvs.awaitVoters("lvs1", "rs1", "rs2")
 	s.Settle()
@@ -73,11 +78,13 @@ func (m *Machine) failSyncs(errno string) {
 
 func TestSlowDiskErrors(t *testing.T) {
 	t.Parallel()
+
 	s := New(t)
 	lvs := s.Add("lvs1")
 	s.Must(os.Mkdir(lvs.Folder, 0o700))
 	s.Must(syscall.Mount("tmpfs", lvs.Folder, "tmpfs", 0, "size=256m,mode=700"))
 	t.Cleanup(func() { s.Must(syscall.Unmount(lvs.Folder, syscall.MNT_DETACH)) })
+
 	lvs.Run("drover cluster init --name lvs1 --address " + lvs.Addr.String())
 	last := lvs.fence()
 	recovers := func() {
@@ -96,6 +103,7 @@ func TestSlowDiskErrors(t *testing.T) {
 	lvs.Await("drover cluster status", "the disk is full")
 	lvs.Run("rm cluster/filler")
 	recovers()
+
 	for _, errno := range []string{"ENOSPC", "EIO"} {
 		lvs.failSyncs(errno)
 		recovers()

@@ -70,8 +70,10 @@ func (m *Machine) startDirector() (kill func()) {
 // TestSlowOneConfiguration runs the commands of "Share the configuration" in docs/guide/cluster.md on a real pair.
 func TestSlowOneConfiguration(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lb1:director", "lb2:director", "web:server")
 	t.Cleanup(func() { s.Must(pins.Unmount()) })
+
 	lb1, lb2 := s.Machines[0], s.Machines[1]
 	for m, text := range map[*Machine]string{
 		lb1: fmt.Sprintf(pairConfig, "lb1", "MASTER", 150, lb2.Addr), lb2: fmt.Sprintf(pairConfig, "lb2", "BACKUP", 100, lb1.Addr),
@@ -79,9 +81,11 @@ func TestSlowOneConfiguration(t *testing.T) {
 		s.Must(os.WriteFile(filepath.Join(m.Home, "k.conf"), []byte(text), 0o600))
 		t.Cleanup(func() { m.Run("drover datapath unload") })
 	}
+
 	lb1.startDirector()
 	kill := lb2.startDirector()
 	const model = "drover config show -f k.conf -i lb2"
+
 	change := func(from, to, flags string) string {
 		return fmt.Sprintf("drover config get | sed 's/algo %s/algo %s/' > new.conf; drover config apply new.conf %s",
 			from, to, flags)
@@ -93,6 +97,7 @@ func TestSlowOneConfiguration(t *testing.T) {
 	if after := lb2.Run("cmp k.conf ../lb1/k.conf; " + model); after != before {
 		t.Errorf("lb2 read\n%s\nand reads\n%s", before, after)
 	}
+
 	lb2.Run(change("rr", "wlc", "--confirm 10m"), "lb1 in force lb2 in force")
 	lb1.Run("drover config confirm; drover ipvsadm -Ln; drover config history; drover changes",
 		"192.0.2.100:80 wlc", "applied root on lb2", "root changed the shared configuration on lb2")

@@ -53,15 +53,18 @@ func (m *Machine) startFindingDirector() (stop func()) {
 
 func TestSlowServersAddThemselves(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director")
 	lvs := s.Machines[0]
 	client := s.Add("client")
+
 	s.Must(os.WriteFile(lvs.Home+"/keepalived.conf", []byte(discoverConf), 0o644))
 	lvs.Run("ip address add 192.0.2.100/32 dev eth0")
 	t.Cleanup(func() {
 		lvs.Run("drover datapath unload")
 		s.Must(pins.Unmount())
 	})
+
 	stop := lvs.startFindingDirector()
 	addWeb := func(name string) *Machine {
 		m := s.Add(name, "realserver { vip 192.0.2.100 }", "directors { name "+name+" }", "offer { name web }")
@@ -83,6 +86,7 @@ func TestSlowServersAddThemselves(t *testing.T) {
 		m.Join(lvs, "server")
 		return m
 	}
+
 	web1, web2 := addWeb("web1"), addWeb("web2")
 	const visit = `for i in 1 2; do exec 3<>/dev/tcp/192.0.2.100/80; printf 'GET / HTTP/1.0\r\n\r\n' >&3; tail -n 1 <&3; done | sort`
 	lvs.Await("drover status", "2 of 2 up", "ago by web1", "ago by web2")
@@ -105,6 +109,7 @@ func TestSlowServersAddThemselves(t *testing.T) {
 	for _, m := range []*Machine{lvs, web1, web2} { // and etcd with them
 		m.StopAgent(syscall.SIGKILL)
 	}
+
 	stop()
 	lvs.Run("drover ipvsadm -C")
 	lvs.startFindingDirector()

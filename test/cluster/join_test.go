@@ -16,6 +16,7 @@ func (m *Machine) files() string {
 
 func TestSlowRefusedJoinChangesNothing(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director")
 	lvs1 := s.Machines[0]
 	rs1 := s.Add("rs1")
@@ -23,9 +24,11 @@ func TestSlowRefusedJoinChangesNothing(t *testing.T) {
 	other := s.Add("other")
 	other.Run("drover cluster init --name other", "drover cluster join "+other.Addr.String())
 	other.Fails("drover cluster init", "in a cluster already")
+
 	expired := lvs1.Token("server", "--ttl 1s")
 	used := lvs1.Token("server")
 	good := lvs1.Token("server")
+
 	rs1.Run(rs1.JoinCommand(lvs1, used))
 	lvs1.Await("sleep 1; drover cluster secrets", "sync.key") // the first token is over a second old, and upkeep has written what it will
 

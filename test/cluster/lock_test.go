@@ -118,6 +118,7 @@ func (s *lockSite) pin(c *contender) faults.Undo {
 // try records a history around a fault, and checks it.
 func (s *lockSite) try(seed uint64, fault func()) {
 	s.t.Helper()
+
 	ctx, cancel := context.WithCancel(s.t.Context())
 	var running sync.WaitGroup
 	stop := func() {
@@ -125,16 +126,19 @@ func (s *lockSite) try(seed uint64, fault func()) {
 		running.Wait()
 	}
 	defer stop()
+
 	start := time.Now()
 	histories := make([][]grant, len(s.contenders))
 	for i, c := range s.contenders {
 		running.Go(func() { histories[i] = c.contend(ctx, i, rand.New(rand.NewPCG(seed, uint64(i+1))), start) })
 	}
+
 	if s.token == 0 {
 		s.awaitGrants(s.contenders...)
 	} else { // each has had the lock, so it is enough that they contend again
 		s.awaitGrants(s.contenders[0])
 	}
+
 	fault()
 	stop()
 
@@ -146,9 +150,11 @@ func (s *lockSite) try(seed uint64, fault func()) {
 		}
 		s.t.Fatalf("seed %d: porcupine says %s of this history, which began above token %d", seed, result, s.token)
 	}
+
 	for _, g := range history {
 		s.token = max(s.token, g.token)
 	}
+
 	s.t.Logf("seed %d: %d grants are linearizable", seed, len(history))
 }
 

@@ -52,12 +52,14 @@ func (m *Machine) startEtcd() (certFile, keyFile string, stop func()) {
 
 func TestSlowOutsideEtcd(t *testing.T) {
 	t.Parallel()
+
 	s := New(t)
 	etcd := s.Add("etcd")
 	cert, key, stop := etcd.startEtcd()
 	lvs1 := s.Add("lvs1", fmt.Sprintf("cluster {\nport 9000\nendpoints https://%s:2379\netcd_ca_file %s\netcd_cert_file %[2]s\netcd_key_file %s\n}",
 		etcd.Addr, cert, key))
 	lvs1.Run("drover cluster init --name lvs1", lvs1.Addr.String()+":9000")
+
 	rs1 := s.Add("rs1") // it gets the files for etcd from the director
 	rs1.Run(fmt.Sprintf("drover cluster join %s:9000 %s --name rs1", lvs1.Addr, lvs1.Token("server")))
 	s.Settle(lvs1, rs1)

@@ -71,10 +71,12 @@ func (m *Machine) store() store.Store {
 
 func TestSlowLostQuorum(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director", "rs1:server", "rs2:server")
 	lvs1 := s.Machines[0]
 	rs1 := s.Machines[1]
 	rs2 := s.Machines[2]
+
 	lvs1.Fails("drover cluster recover", "nothing to recover")
 	lvs1.Await("grep -q " + rs2.Status().Self + " cluster/seen.json")
 	before := rs1.fence()
@@ -85,10 +87,12 @@ func TestSlowLostQuorum(t *testing.T) {
 	lvs1.Await("! drover cluster status --check", "This is how it was", "rs2 m-", "was up", "no quorum", "1 of 3", "drover cluster recover")
 	lvs1.Run("drover cluster recover", "has a quorum again")
 	lvs1.Run("drover cluster status", "paused")
+
 	after := lvs1.fence()
 	if after <= before {
 		t.Errorf("fencing token %d after the recovery, want more than %d", after, before)
 	}
+
 	rs1.StartAgent()
 	rs2.StartAgent()
 	lvs1.Run("drover cluster resume")
@@ -101,10 +105,12 @@ func TestSlowLostQuorum(t *testing.T) {
 
 func TestSlowRestore(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director", "rs1:server")
 	lvs1, rs1 := s.Machines[0], s.Machines[1]
 	rs1.Await("drover cluster backup --list", "-hourly.db")
 	lvs1.Run("echo 'correct horse' > pw; drover cluster backup --export ../cluster.zip --password-file pw")
+
 	state := lvs1.store()
 	put := func(value string) {
 		s.Eventually(func() error {
@@ -112,6 +118,7 @@ func TestSlowRestore(t *testing.T) {
 			return err
 		})
 	}
+
 	put("before the backup")
 	lvs1.Run("cp $(drover cluster backup | cut -d' ' -f2) saved.db; head -c 9000 saved.db > short.db")
 	rs2 := s.Add("rs2")
@@ -127,6 +134,7 @@ func TestSlowRestore(t *testing.T) {
 	if v, err := state.Get(t.Context(), "test"); err != nil || string(v.Data) != "before the backup" {
 		t.Errorf("the restored state has %q, %v", v.Data, err)
 	}
+
 	rs2.Await("drover cluster status --check", "3 machines and 3 voters")
 
 	// The only director loses its disk, while it is the only voter.

@@ -7,11 +7,13 @@ import (
 
 func TestSlowRemovalWithoutEtcd(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director", "rs1:witness", "rs2:witness", "rs3:server")
 	lvs1 := s.Machines[0]
 	rs1 := s.Machines[1]
 	rs2 := s.Machines[2]
 	rs3 := s.Machines[3]
+
 	lvs1.awaitVoters("lvs1", "rs1", "rs2")
 	rs3.Fails("drover cluster backup", "run it on a director")
 	id := rs1.Status().Self

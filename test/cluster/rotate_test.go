@@ -68,11 +68,13 @@ exec unshare -m sh -ec 'mount --bind passwd /etc/passwd; exec "$@"' - %s "$@"
 
 func TestSlowRotateBackupKey(t *testing.T) {
 	t.Parallel()
+
 	s := Up(t, "lvs1:director", "db1:database")
 	store, db1 := s.Machines[0], s.Machines[1]
 	server, err := sshd.Start(t.Context(), sshd.Options{Folder: store.Home + "/.ssh", Listen: netip.AddrPortFrom(store.Addr, 22), Start: store.Start})
 	s.Must(err)
 	t.Cleanup(server.Stop)
+
 	s.Must(os.WriteFile(db1.Home+"/hosts", []byte(server.KnownHost), 0o600))
 	db1.Run(`mkdir www repository; echo page >www/index; ssh-keygen -q -t ed25519 -N '' -f backup.ssh; cp backup.ssh old
 		echo "restrict $(cat backup.ssh.pub)" >` + server.AuthorizedKeys + `
@@ -83,6 +85,7 @@ func TestSlowRotateBackupKey(t *testing.T) {
 			}
 			folder $PWD/www
 		}" >>drover.conf; drover agent reload`)
+
 	db1.Await("drover cluster secrets", "backup.ssh same")
 	const login = "sftp -F none -b /dev/null -oIdentitiesOnly=yes -oUserKnownHostsFile=hosts -i %s root@192.0.2.1"
 

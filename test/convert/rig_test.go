@@ -154,6 +154,7 @@ func throughDrover(t *testing.T, c *model.Config, requests []request) (outcomes 
 			o.Status = 444 // nginx's name for a close without a response
 			err = nil
 		}
+
 		must.NoError(t, err)
 		outcomes = append(outcomes, o)
 	}

@@ -50,20 +50,24 @@ func TestTunnels(t *testing.T) {
 	s.IP("lvs1", "address add 192.0.2.101/32 dev eth0\naddress add 192.0.2.102/32 dev eth0\naddress add 192.0.2.103/32 dev eth0\n"+
 		"address add 192.0.2.100/32 dev eth0\naddress add 2001:db8::1/64 dev eth0 nodad\naddress add 2001:db8::100/128 dev eth0 nodad preferred_lft 0\n")
 	s.IP("rs1", "address add 2001:db8::11/64 dev eth0 nodad\n")
+
 	tunnels := map[string]string{
 		"192.0.2.101:80": "192.0.2.11 -i", "192.0.2.102:80": "192.0.2.11 -i --tun-type gre",
 		"192.0.2.103:80": "192.0.2.11 -i --tun-type gue --tun-port 6080", "[2001:db8::100]:80": "[2001:db8::11]:80 -i",
 	}
+
 	table := "-A -t 192.0.2.100:80 -s rr\n-a -t 192.0.2.100:80 -r 192.0.2.11 -i\n" // on rs1's lo, but not a VIP of the command below
 	for service, server := range tunnels {
 		table += fmt.Sprintf("-A -t %s -s rr\n-a -t %[1]s -r %s\n", service, server)
 	}
+
 	s.must("lvs1", table, "ipvsadm", "-R")
 
 	const traces = "nft list ruleset; ip -o link list up; ip -o address list scope global"
 	before := s.must("rs1", "", "sh", "-c", traces)
 	up := strings.Fields("drover realserver up --vip 192.0.2.101,192.0.2.102,192.0.2.103,2001:db8::100 --tunnel xdp --tunnel-port 6080 --clamp-mss")
 	t.Log(s.must("rs1", "", up...))
+
 	for service := range tunnels {
 		want := 1400
 		if service[0] == '[' {
@@ -73,6 +77,7 @@ func TestTunnels(t *testing.T) {
 			t.Errorf("%s: segments of %d bytes, want %d", service, mss, want)
 		}
 	}
+
 	s.in("router", func() error {
 		if conn, err := net.DialTimeout("tcp", "192.0.2.100:80", time.Second); err == nil {
 			t.Error("a tunnel delivers to an address that is no VIP")
@@ -88,6 +93,7 @@ func TestTunnels(t *testing.T) {
 	if err != nil || status.Clamped < 4 || status.MSS4 != 1400 || len(status.Problems) > 0 {
 		t.Errorf("status: %s (%v)", text, err)
 	}
+
 	s.must("rs1", "", "drover", "realserver", "down")
 	if after := s.must("rs1", "", "sh", "-c", traces); after != before {
 		t.Errorf("the server was\n%sand is\n%s", before, after)

@@ -11,19 +11,23 @@ import (
 
 func TestSlowOriginMovesByItself(t *testing.T) {
 	tier.Slow(t)
+
 	c, rs1, rs2, rs3 := trio(t, "failover auto")
 	rs1.Run("echo 'cluster { }' >> ../drover.conf")
 	rs1.fill("site", 3)
 	c.Start()
 	rs3.Await("drover files status", "rs3 is in no cluster")
 	rs2.Run("drover cluster init -i rs2 --name rs2 --role director,server --address " + rs2.Addr.String())
+
 	for _, s := range []*Server{rs1, rs3} {
 		token := rs2.Run(`drover cluster token --role server --json | sed -n 's/.*"token": *"\([^"]*\)".*/\1/p' | tr -d '\n'`)
 		s.Run("drover cluster join " + rs2.Addr.String() + " " + token + " --name " + s.Name + " -i " + s.Name)
 	}
+
 	for _, s := range c.Servers {
 		s.Await("drover cluster status --check")
 	}
+
 	rs1.Run("drover files sync")
 
 	rs1.Run("ip link set eth0 down") // as in a power cut, no connection is closed

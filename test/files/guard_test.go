@@ -119,6 +119,7 @@ func TestMissingMount(t *testing.T) {
 
 func TestSlowDrift(t *testing.T) {
 	tier.Slow(t)
+
 	const vandalize = "cd site; echo wrong > 1; rm 2; chmod 777 3; echo own > $'\\xd6\\n'; rm -r lib"
 	c, rs1, rs2 := pair(t, "local_changes keep")
 	rs1.fill("site", 3)

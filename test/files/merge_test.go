@@ -96,6 +96,7 @@ func TestMerge(t *testing.T) {
 		rs2.away(func() {})
 		rs1.StopAgent(syscall.SIGTERM) // rs2 must pass on the origin's word
 	})
+
 	c.Same(rs2, rs3)
 	rs1.StartAgent()
 	c.Same()
@@ -121,6 +122,7 @@ func TestMerge(t *testing.T) {
 		}
 		return text
 	}
+
 	if before, after := snapshot(), snapshot(); before != after {
 		t.Errorf("the tree keeps changing:\n%s\nthen:\n%s", before, after)
 	}

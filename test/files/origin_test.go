@@ -81,6 +81,7 @@ func TestReleases(t *testing.T) {
 	c.disk(rs2.Home, "8m")
 	rs1.fill("build", 30)
 	c.Start()
+
 	release := func(version string) string {
 		return "echo " + version + " > build/version; drover files release site build"
 	}
@@ -88,6 +89,7 @@ func TestReleases(t *testing.T) {
 		rs1.Run(release(version), "is live")
 		rs2.Run("cat site/current/version", version)
 	}
+
 	c.Same()
 	rs2.has(62)
 	rs1.Run("drover files rollback site; cat ../rs2/site/current/version", "release 2 is live two")

@@ -39,11 +39,13 @@ func TestSharedWhileAway(t *testing.T) {
 	rs1.fill("site/album", 2)
 	c.Start()
 	c.Same()
+
 	rs1.away(func() {
 		rs2.Run("cd site; rm -r 1 2 album; echo loser > 3; mv 4 four")
 		c.Same(rs2, rs3)
 		rs1.Run("cd site; echo edited > 2; echo winner > 3; echo new > album/new; rm 5")
 	})
+
 	c.Same()
 	rs3.Run("cd site; cat 2 3 four album/new", "edited winner site 4 new")
 	rs3.has(4)

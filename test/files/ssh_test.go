@@ -17,6 +17,7 @@ func TestSetup(t *testing.T) {
 	rs1.Await("drover files status", "run drover files setup")
 	rs1.Fails("drover files setup --ssh 'ssh -F "+c.Login.Config+"'", "made the key", "no agent is running")
 	rs2.StartAgent()
+
 	want := `rs1 allowed rs2 to sync files, in /rs1-ssh/authorized_keys pinned the host key of rs2
 		rs2 made the key /rs2/state/files/id_ed25519 allowed rs1 to sync files, in /rs2-ssh/authorized_keys pinned the host key of rs1
 		site: rs2 answers`
@@ -36,9 +37,11 @@ func TestSetup(t *testing.T) {
 	rs1.Fails(ssh+"-W "+host+":80 "+host, "prohibited")
 	rs1.Fails(ssh + "-s " + host + " sftp") // a real SFTP server succeeds on empty input
 	rs1.Fails(ssh+"-tt "+host, "PTY allocation request failed")
+
 	for _, listen := range []string{"8080", rs2.Home + "/outside"} {
 		rs1.Fails(ssh+"-o ExitOnForwardFailure=yes -R "+listen+":"+host+":80 "+host, "forwarding failed")
 	}
+
 	rs2.Run("test ! -e outside")
 
 	rs2.sshd.Stop()

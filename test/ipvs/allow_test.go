@@ -17,6 +17,7 @@ func TestAllowOnIPVS(t *testing.T) {
 	s := newCluster(t)
 	s.IP("client", "address add "+stranger+"/24 dev br0")
 	s.serve("lvs1", ":22")
+
 	allow := func(clients string) {
 		s.configure("lvs1", strings.Replace(instance(100), "\n", "\nno_accept\n", 1)+strings.Replace(direct, "\n", "\nallow "+clients+"\n", 1))
 	}
@@ -29,6 +30,7 @@ func TestAllowOnIPVS(t *testing.T) {
 			return err
 		})
 	}
+
 	dropped := func(port string) {
 		if err := connect(port); err == nil || errors.Is(err, syscall.ECONNREFUSED) {
 			t.Errorf("port %s: got %v, want no answer", port, err)

@@ -59,6 +59,7 @@ func TestCommands(t *testing.T) {
 	} else {
 		s.expect("drover", "drover datapath load --data-path ip_vs && drover ipvsadm -A -f 9", 0, "ip_vs, because it was chosen by hand")
 	}
+
 	s.expect("real", "ipvsadm -A -f 9", 0, "")
 	const rules = `-A -t 192.0.2.100:80 -s wrr -p 50 -M 255.255.255.0
 -a -t 192.0.2.100:80 -r 192.0.2.11 -g -w 3 -x 100 -y 10
@@ -72,10 +73,12 @@ func TestCommands(t *testing.T) {
 --start-daemon backup --mcast-interface lo --syncid 7 --mcast-port 9000
 -Z
 `
+
 	const listings = "ipvsadm -Sn; ipvsadm -Ln; ipvsadm -L --timeout; ipvsadm -L --daemon; ipvsadm -A -f 9; ipvsadm -A -f 8 -s absent; ipvsadm -d -f 9 -r 192.0.2.1"
 	s.check(os.WriteFile(s.file("rules", ""), []byte(rules), 0o644))
 	s.expect("real", "ipvsadm -R <"+s.file("rules", ""), 0, "")
 	s.expect("drover", "drover ipvsadm -R <"+s.file("rules", ""), 0, "")
+
 	want, _ := s.Exec("real", "", "sh", "-c", listings)
 	for _, line := range []string{listings, strings.ReplaceAll(listings, "ipvsadm", "drover ipvsadm")} {
 		got, _ := s.Exec("drover", "", "sh", "-c", line)
@@ -93,12 +96,14 @@ func TestCommands(t *testing.T) {
 	if diff := cmp.Diff(before, s.rules("drover")); diff != "" {
 		t.Errorf("after a refused restore (-before +after):\n%s", diff)
 	}
+
 	s.expect("drover", "ipvsadm -C && drover restore "+saved, 0, "")
 	s.killRestore("drover")
 	s.expect("drover", "drover ipvsadm -Ln", 0, "")
 	if diff := cmp.Diff(before, s.rules("drover")); diff != "" {
 		t.Errorf("after a restore, and a killed one (-before +after):\n%s", diff)
 	}
+
 	s.expect("drover", "drover datapath unload && ipvsadm -Sn | wc -l", 0, "\n0\n")
 }
 
@@ -215,6 +220,7 @@ func TestAdoption(t *testing.T) {
 	s.configure("lvs1", file)
 	s.keepalived("lvs1")
 	s.awaitOutput("lvs1", "ipvsadm -Sn | wc -l", "5")
+
 	open := append(s.visit("192.0.2.100", 100), s.visit("192.0.2.101", 100)...)
 	pids := "$(cat " + s.file("lvs1", ".pid ") + s.file("lvs1", ".vrrp ") + s.file("lvs1", ".check") + ")"
 	s.expect("lvs1", "kill -STOP "+pids+" && kill -KILL "+pids, 0, "") // as the guide does it
@@ -226,11 +232,13 @@ func TestAdoption(t *testing.T) {
 	if n := changes(); n != 0 {
 		t.Errorf("the adoption made %d changes", n)
 	}
+
 	s.configure("lvs1", strings.Replace(file, "weight 1", "weight 7", 1))
 	s.expect("lvs1", "drover reload && ipvsadm -Sn", 0, "192.0.2.11:80 -g -w 7")
 	if n := changes(); n != 1 {
 		t.Errorf("a reload of one weight made %d changes", n)
 	}
+
 	s.expect("lvs1", "wget -qO- http://127.0.0.1:9650/metrics", 0, `drover_server_active_connections{address="tcp/192.0.2.101:80",server="198.51.100.13:80"} 100`)
 	s.awaitOutput("lvs1", "drover doctor; echo status $?", "status 0")
 	s.Sysctl("lvs1", "ip_forward", "0")
@@ -244,6 +252,7 @@ func TestAdoption(t *testing.T) {
 	s.stillServed("after a restart", open)
 
 	s.expect("lvs1", "drover drain 192.0.2.100:80 192.0.2.12:80 --deadline 1s && ipvsadm -Sn", 0, "192.0.2.12:80 -g -w 0")
+
 	for _, v := range open {
 		if v.server == "rs2" {
 			_ = v.SetDeadline(time.Now().Add(time.Minute))
@@ -252,6 +261,7 @@ func TestAdoption(t *testing.T) {
 			}
 		}
 	}
+
 	s.stillServed("after a drain", slices.DeleteFunc(open, func(v *visitor) bool { return v.server == "rs2" }))
 	s.expect("lvs1", "drover server enable 192.0.2.12 && ipvsadm -Sn", 0, "192.0.2.12:80 -g -w 1")
 }

@@ -131,6 +131,7 @@ func TestMigrate(t *testing.T) {
 	s.configure("lvs1", strings.Replace(instance(100), vips[0], strings.Join(vips, "\n"), 1)+direct+service(vips[1], "NAT", "198.51.100.13"))
 	s.keepalived("lvs1")
 	s.awaitOutput("lvs1", "ipvsadm -Sn | wc -l", "5")
+
 	open := append(s.visit(vips[0], 100), s.visit(vips[1], 100)...)
 	table := s.rules("lvs1")
 	if oldKernel() {
@@ -142,6 +143,7 @@ func TestMigrate(t *testing.T) {
 	}
 
 	c := s.gather(open) // new connections wait for a MASTER
+
 	// Nothing reaps the killed keepalived here, so the next one would take its PID files for those of a running daemon.
 	files := s.file("lvs1", ".pid ") + s.file("lvs1", ".vrrp ") + s.file("lvs1", ".check")
 	s.expect("lvs1", "pids=$(cat "+files+") && kill -STOP $pids && kill -KILL $pids && rm "+files, 0, "")
@@ -179,18 +181,22 @@ func TestMigrateByHand(t *testing.T) {
 	if oldKernel() {
 		t.Skip("needs BPF")
 	}
+
 	vips := []string{"192.0.2.100", "192.0.2.101"}
 	s := newCluster(t)
 	s.IP("lvs1", "address add 192.0.2.100/32 dev eth0\naddress add 192.0.2.101/32 dev eth0")
+
 	s.check(os.WriteFile(s.file("rules", ".nft"), []byte(`table ip site {
 chain marks { type filter hook prerouting priority -150; ip daddr 192.0.2.100 tcp dport 80 meta mark set 7; }
 chain guard { type filter hook input priority 0; ip saddr 203.0.113.0/24 drop; }
 }
 `), 0o644))
+
 	s.expect("lvs1", "modprobe nf_tables; nft -f "+s.file("rules", ".nft")+` && ipvsadm -A -f 7 -s rr -p 600 && ipvsadm -a -f 7 -r 192.0.2.11 -g &&
 		ipvsadm -a -f 7 -r 192.0.2.12 -g && ipvsadm -A -t 192.0.2.101:80 && ipvsadm -a -t 192.0.2.101:80 -r 198.51.100.13:80 -m`, 0, "")
 	open := append(s.visit(vips[0], 20), s.visit(vips[1], 20)...)
 	s.expect("lvs1", "ipvsadm -e -f 7 -g -w 0 -r 192.0.2.1"+open[0].server[2:], 0, "") // only a template leads there
+
 	table := s.rules("lvs1")
 	persists := func(when string) {
 		s.Helper()
@@ -200,6 +206,7 @@ chain guard { type filter hook input priority 0; ip saddr 203.0.113.0/24 drop; }
 	}
 
 	c := s.gather(open, vips...)
+
 	// Access rules can't name a service of a firewall mark, which is an objection.
 	s.migrate("--force", 0, "acl add deny 203.0.113.0/24", "mark add --mark 7", "1 persistent client", "is on BPF")
 	persists("on BPF")

@@ -57,6 +57,7 @@ func TestMigrateSCTP(t *testing.T) {
 	if oldKernel() {
 		t.Skip("needs BPF")
 	}
+
 	vips := []string{"192.0.2.100", "192.0.2.101"}
 	s := newCluster(t)
 	s.expect("", "modprobe sctp", 0, "")
@@ -65,6 +66,7 @@ func TestMigrateSCTP(t *testing.T) {
 	s.serve("rs2", "192.0.2.100:80")
 	s.serve("rs3", "198.51.100.13:8080")
 	s.IP("lvs1", "address add 192.0.2.100/32 dev eth0\naddress add 192.0.2.101/32 dev eth0")
+
 	s.expect("lvs1", `ipvsadm -R <<END
 -A --sctp-service 192.0.2.100:80 -s rr
 -a --sctp-service 192.0.2.100:80 -r 192.0.2.11 -g
@@ -72,6 +74,7 @@ func TestMigrateSCTP(t *testing.T) {
 -A --sctp-service 192.0.2.101:80 -p 600
 -a --sctp-service 192.0.2.101:80 -r 198.51.100.13:8080 -m
 END`, 0, "")
+
 	s.Sysctl("lvs1", "vs/sloppy_sctp", "1") // with it, BPF could schedule an open association again
 	open := append(s.visit(vips[0], 20), s.visit(vips[1], 20)...)
 	table := s.rules("lvs1")
@@ -86,5 +89,6 @@ END`, 0, "")
 	if diff := cmp.Diff(table, s.rules("lvs1")); diff != "" {
 		t.Errorf("back on ip_vs (-before +after):\n%s", diff)
 	}
+
 	s.disperse("to BPF and back", c, open)
 }

@@ -58,6 +58,7 @@ func newRival(t *testing.T, d *director, scenarios int) *rival {
 	for name, text := range scripts {
 		must.NoError(t, os.WriteFile(r.path(name), []byte("#!/bin/busybox sh\n"+text+"\n"), 0o755))
 	}
+
 	must.NoError(t, unix.Mkfifo(r.path("fifo"), 0o600))
 	var err error
 	r.fifo, err = unix.Open(r.path("fifo"), unix.O_RDWR|unix.O_NONBLOCK|unix.O_CLOEXEC, 0)
@@ -69,12 +70,14 @@ func newRival(t *testing.T, d *director, scenarios int) *rival {
 		}
 		unix.Close(r.fifo)
 	})
+
 	for n := range scenarios {
 		for server := 1; server <= len(poolServers); server++ {
 			r.serve(n, server, true)
 			r.write(n, fmt.Sprint("F", server), "0")
 		}
 	}
+
 	return r
 }
 

@@ -27,11 +27,13 @@ func TestSCTP(t *testing.T) {
 	for _, module := range []string{"sctp", "ipip", "ip6_tunnel"} {
 		(*namespace)(nil).in(t, "", "modprobe", module)
 	}
+
 	kernel := newSCTPSite(t)
 	want := kernel.associate(t, func(rules string) string { return kernel.director.in(t, rules, "ipvsadm", "-R") })
 
 	drover := newSCTPSite(t)
 	kept := &keptTable{}
+
 	must.NoError(t, drover.director.run(func() error {
 		_, err := datapath.Load(datapath.Options{Interfaces: []string{"net1", "net2", "net3"}, Connections: 1024, Hook: "tc"})
 		return err
@@ -39,6 +41,7 @@ func TestSCTP(t *testing.T) {
 	t.Cleanup(func() {
 		must.NoError(t, drover.director.run(func() error { return firstError(kept.end(), datapath.Unload()) }))
 	})
+
 	got := drover.associate(t, func(rules string) string {
 		var r result
 		must.NoError(t, drover.director.run(func() error {
@@ -52,6 +55,7 @@ func TestSCTP(t *testing.T) {
 
 		return r.Stdout
 	})
+
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-ip_vs +drover):\n%s", diff)
 	}

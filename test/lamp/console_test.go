@@ -28,10 +28,12 @@ func TestConsole(t *testing.T) {
 	console := s.Consoles(t.Context())[1]
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	client.Jar, _ = cookiejar.New(nil)
+
 	setup := fmt.Sprintf(`{"token":%q,"user":"admin","password":"correct horse battery"}`, console.Token)
 	answer, err := client.Post(console.URL+"/console/setup", "application/json", strings.NewReader(setup))
 	must.NoError(t, err)
 	answer.Body.Close()
+
 	shows := func(path, want string) {
 		must.NoError(t, lamp.Await(t.Context(), func() error {
 			answer, err := client.Get(console.URL + path)
@@ -47,16 +49,19 @@ func TestConsole(t *testing.T) {
 			return nil
 		}))
 	}
+
 	shows("/v1/files", "/var/www/shop")
 	shows("/v1/database", `"primary":"rs1"`)
 	shows("/v1/backups", `"last_backup"`)
 	shows("/v1/directors", `"answers"`)
+
 	browser := exec.CommandContext(t.Context(), "node", "--import=tsx", "test/lamp.ts")
 	browser.Dir = "../../web"
 	browser.Env = append(browser.Environ(), "CONSOLE="+console.URL, "PASSWORD=correct horse battery", "TMPDIR="+t.TempDir())
 	if out, err := browser.CombinedOutput(); err != nil {
 		t.Errorf("the Data screen: %v\n%s", err, out)
 	}
+
 	giveOrders(t, s, console.URL)
 	must.NoError(t, s.StopServer(t.Context(), "rs1"))
 	shows("/v1/verdict", "director_silent")

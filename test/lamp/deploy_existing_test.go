@@ -88,6 +88,7 @@ func TestDeployExisting(t *testing.T) {
 
 func growServer(t *testing.T, s lamp.Site) {
 	defer logsOnFailure(t, s)
+
 	run(t, s, "rs2", singleServer)
 	direct := s.BrowserAt(s.Topology.Addr("rs2", lab.V4))
 	a := author{t, s, direct, lamp.Blog}
@@ -95,6 +96,7 @@ func growServer(t *testing.T, s lamp.Site) {
 		"weblog_title": {"Sheep"}, "user_name": {"shepherd"}, "admin_email": {"shepherd@example.test"},
 		"admin_password": {"correct horse battery"}, "admin_password2": {"correct horse battery"},
 	}), "Success!")
+
 	a.logIn("correct horse battery").savePermalinks()
 	oldPost := a.publish("From one server")
 	oldPicture := a.addPicture("old.png", randomPicture(t))
@@ -104,22 +106,27 @@ func growServer(t *testing.T, s lamp.Site) {
 	if err == nil {
 		t.Fatal("deploy went ahead")
 	}
+
 	expectText(t, out, `/var/www/guests/index.php logs\s+in\s+as\s+root`)
 	expectText(t, out, `/var/www/html/notes.txt`)
+
 	for _, node := range lab.Servers {
 		run(t, s, node, "! command -v drover")
 	}
+
 	run(t, s, "rs2", ownAccount)
 	run(t, s, "rs3", "rm /var/www/html/notes.txt")
 
 	before := run(t, s, "rs2", ownFiles)
 	deploy(t, s, "drover deploy apply")
+
 	restoreHosts := `for f in /var/www/html/wp-config.php /var/www/guests/index.php; do
     grep -qF 192.0.2.101 $f; echo "s|^\w*  $f|$(sha256sum </var/backups/drover-deploy$f | cut -c 1-64)  $f|"
 done >/tmp/originals; ` + ownFiles + " | sed -f /tmp/originals"
 	if diff := cmp.Diff(before, run(t, s, "rs2", restoreHosts)); diff != "" {
 		t.Errorf("the user's files, with the saved originals of two (-before +after):\n%s", diff)
 	}
+
 	expectText(t, run(t, s, "rs2", "cat /var/backups/drover-deploy/tables-*.sql"), "(?s)ENGINE=MyISAM.*Dolly")
 	expectText(t, run(t, s, "rs3", "mysql -e 'SHOW CREATE TABLE guests.entries'"), "ENGINE=InnoDB")
 	onAllServers(t, s, oldPost, http.StatusOK, "From one server")
@@ -129,11 +136,13 @@ done >/tmp/originals; ` + ownFiles + " | sed -f /tmp/originals"
 
 	visitor := author{t, s, trusting(t, s, "rs2", "/etc/ssl/guests.pem"), strings.Replace(guestbook, "http", "https", 1)}
 	visitor.post("/", url.Values{"name": {"Shaun"}})
+
 	for range lab.Servers {
 		visitor.expect(visitor.get("/"), "Dolly,Shaun you are Shaun")
 	}
 
 	must.NoError(t, s.StopServer(t.Context(), "rs2"))
+
 	for _, node := range []string{"rs1", "rs3"} {
 		must.NoError(t, lamp.Await(t.Context(), func() error {
 			page, err := s.BrowserAt(s.Topology.Addr(node, lab.V4)).Post(t.Context(), guestbook, url.Values{"name": {node}})

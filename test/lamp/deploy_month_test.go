@@ -29,12 +29,15 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
 	keygen, err := exec.LookPath("age-keygen")
 	must.NoError(t, err)
+
 	s := bareMachines(t, "month", 3, debian.Bookworm, true)
 	defer logsOnFailure(t, s)
+
 	copyFolder(t, s, lab.Client, keygen)
 	deploy(t, s, twoCommands("--app wordpress", 3))
 	in := startReceivers(t, s)
 	in.serveTLS(t, s, "blog", "your password")
+
 	visitors := startPosting(t, s)
 	next := func(pattern string) {
 		t.Helper()
@@ -50,9 +53,11 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	run(t, s, "rs3", "mv -T /srv/backups/moved /srv/backups/site")
 	next("mail to you@example.org: accepted")
 	deploy(t, s, `drover deploy test-alerts; drover deploy run --on rs3 -- php -r 'exit(mail("a@example.org", "From PHP", "") ? 0 : 1);'`)
+
 	for _, pattern := range []string{`Subject: \[rs1\] This is a test`, `hook {"director":"rs2".*This is a test`, "Subject: From PHP"} {
 		expectText(t, in.text(), pattern)
 	}
+
 	next("restore proven")
 	run(t, s, "rs3", "ls /mnt/rs3-*/*-full-*/files.tar.zst.age")
 	run(t, s, "rs1", `[ -z "$(runuser -u www-data -- grep -rlsE 'your password|example.org/hook|AGE-SECRET' /etc/drover /etc/keepalived /etc/msmtprc /var/lib/drover)" ]`)
@@ -76,16 +81,19 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	run(t, s, lab.Client, "drover deploy run --all --root -- touch /run/old")
 	next(`(?s)Nothing to change.*updated and rebooted.*keys are new`)
 	run(t, s, lab.Client, "drover deploy run --all --root -- test ! -e /run/old")
+
 	for line := range strings.Lines(run(t, s, "rs1", secretsState)) {
 		if strings.Contains(before, strings.TrimSpace(line)) {
 			t.Errorf("rotate has left: %s", line)
 		}
 	}
+
 	expectText(t, run(t, s, "rs1", `mariadb -h 192.0.2.101 -u site_wiki -p$(sed -n 's/^password = //p' old.ini) || true`), "Access denied")
 	minutes := strings.Fields(run(t, s, lab.Client, `drover deploy logs cron -n 999 | sed -n 's/^.*T\(..:..\):.*ended with status 0/\1/p' | sort`))
 	if len(minutes) == 0 || len(slices.Compact(slices.Clone(minutes))) < len(minutes) {
 		t.Errorf("the job has run at %v, want once a minute", minutes)
 	}
+
 	visitors.stop()
 	visitors.expectNothingLost(lab.Servers...)
 
@@ -95,6 +103,7 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 		expectRetired(t, s, node)
 		run(t, s, node, `[ -z "$(grep drover .ssh/authorized_keys; ls -d /etc/cron.d/drover* /etc/msmtprc /var/lib/drover-cluster 2>/dev/null)" ]`)
 	}
+
 	if len(blocks) > 0 {
 		t.Errorf("not typed: %s", blocks)
 	}

@@ -45,11 +45,13 @@ func TestSoakDeployNginxServer(t *testing.T)  { growWith(t, "nginx", debian.Book
 func growWith(t *testing.T, server string, release debian.Release) {
 	s := bareMachines(t, server, 3, release, false)
 	defer logsOnFailure(t, s)
+
 	deploy(t, s, twoCommands("--app wordpress --domain blog.example.test --web-server "+server, 2))
 	expectText(t, run(t, s, "rs1", "ls /usr/sbin | grep -xE 'apache2|nginx' | tail -n 1 || echo drover"), "^"+server+"$")
 	visitors := startPosting(t, s)
 	run(t, s, "rs3", "apt-get update -qq; apt-get install -qq ca-certificates")
 	run(t, s, "rs3", "echo "+shell.Quote(trustName(t, s, "192.0.2.13", "acme.example.org"))+" >own.pem\n"+pebble)
+
 	for i, node := range lab.Servers {
 		run(t, s, node, fmt.Sprintf("sysctl net.ipv6.conf.all.disable_ipv6=0; ip address add 2001:db8::1%d/64 dev eth0 nodad\nip -6 route add default dev eth0", i+1))
 		awaitSuccess(t, s, node, "curl -fsS https://acme.example.org:15000/roots/0 >/usr/local/share/ca-certificates/pebble.crt; update-ca-certificates")
@@ -62,13 +64,16 @@ func growWith(t *testing.T, server string, release debian.Release) {
 		expectText(t, run(t, s, "rs3", curl+"-o /dev/null -w '%{http_code}' https://wiki.example.test/.env"), "^404$")
 		expectText(t, run(t, s, "rs3", curl+"https://www.example.test/"), "Hello world!")
 	}
+
 	run(t, s, "rs3", "timeout 2 bash -c ': </dev/tcp/2001:db8::100/22' && exit 1; [ $? = 124 ]")
 	deploy(t, s, "echo '<?php echo require \"version.php\";' >blog/which.php; drover deploy release blog")
+
 	for range 2 {
 		expectText(t, run(t, s, "rs3", curl+"https://blog.example.test/which.php"), "^second$")
 		expectText(t, run(t, s, "rs3", curl+"https://blog.example.test/built.txt"), "^/var/www/releases/blog/releases/2/app$")
 		expectText(t, run(t, s, "rs3", curl+"https://blog.example.test/wp-content/uploads/post-0-1"), "^x$")
 	}
+
 	out, _ := tryDeploy(t, s, "echo '<?php fail();' >blog/index.php; drover deploy release blog")
 	expectText(t, out, "at 127.0.0.2 answers with the status 500")
 	expectText(t, deploy(t, s, "drover deploy apply --check; drover deploy logs"), "undefined function fail")

@@ -27,6 +27,7 @@ func checkHTTPS(t *testing.T, s lamp.Site, password string) {
 	must.NoError(t, s.AddHTTPS(t.Context()))
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(run(t, s, "rs1", "cat /etc/drover/site.pem")))
+
 	a := author{t, s, s.Browser(), secureBlog}
 	a.browser.Trust(roots)
 	awaitProxies(a)
@@ -37,19 +38,23 @@ func checkHTTPS(t *testing.T, s lamp.Site, password string) {
 			t.Errorf("%s: status %d to %q, want a redirect to %s", from, page.Status, got, to)
 		}
 	}
+
 	a.securePage("/wp-login.php", `id="loginform"`)
 	a.logIn(password)
 	a.securePage("/", "Sheep")
 	a.securePage("/sample-page/", "your dashboard") // the installer wrote a link with http:// into it
 	a.securePage("/wp-admin/", "Dashboard")
+
 	p := a.addPicture("secure.png", randomPicture(t))
 	path, ok := strings.CutPrefix(p.URL, secureBlog)
 	if !ok {
 		t.Fatalf("the upload is at %s, want it below %s", p.URL, secureBlog)
 	}
+
 	for _, node := range lab.Servers {
 		run(t, s, node, "drover files sync blog")
 	}
+
 	if a.get(path).Body != p.content {
 		t.Errorf("%s differs from the upload", p.URL)
 	}
@@ -64,6 +69,7 @@ func checkHTTPS(t *testing.T, s lamp.Site, password string) {
 		must.NoError(t, s.Until(t.Context(), node, logged))
 		run(t, s, node, "pgrep -u drover-proxy -x drover")
 	}
+
 	t.Logf("HTTPS took %v", time.Since(began))
 }
 

@@ -149,8 +149,8 @@ func printQueries(t *testing.T, s lamp.Site, span time.Duration) {
 
 			cells := strings.Split(line, "\t")
 			row(cells[2], cells[3], requests, statements)
-			allRequests = allRequests + requests
-			allStatements = allStatements + statements
+			allRequests += requests
+			allStatements += statements
 		}
 
 		row("all", "", allRequests, allStatements)

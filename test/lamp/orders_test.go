@@ -25,6 +25,7 @@ func giveOrders(t *testing.T, s lamp.Site, console string) {
 			t.Fatalf("%v\n%s", err, out)
 		}
 	}
+
 	until := func(node, commands string) {
 		t.Helper()
 		must.NoError(t, s.Until(t.Context(), node, commands))
@@ -39,6 +40,7 @@ func giveOrders(t *testing.T, s lamp.Site, console string) {
 		until("rs2", fmt.Sprintf(`curl -s --unix-socket $(drover api socket) -d '{"machine":%q,"to":%q}' http://drover/v1/orders/switchover/check |
 			tee >(cat >&2) | grep '%s'`, machine, to, want))
 	}
+
 	check("rs2", "rs1", "rs2 is not the primary")
 	check("rs1", "rs9", "expected one of rs1, rs2")
 	run(t, s, "rs1", `systemd-run --unit=restore sh -c '(echo "DO GET_LOCK(\"drover_restore\", 60);"; sleep infinity) | mariadb'`)
@@ -59,6 +61,7 @@ func giveOrders(t *testing.T, s lamp.Site, console string) {
 	const products = "mariadb -Ne 'SELECT * FROM shop.products' | md5sum"
 	want := run(t, s, "rs2", `mariadb -e "UPDATE shop.products SET name=CONCAT('new ', name)"; `+products)
 	moment := time.Now().In(time.FixedZone("the browser's", 8*60*60))
+
 	time.Sleep(time.Second) // the mistake belongs to a later second
 	run(t, s, "rs2", "mariadb -e 'SET foreign_key_checks=0; DELETE FROM shop.products'")
 

@@ -50,7 +50,7 @@ func (r *readership) note(title string, want int, send func(context.Context) (la
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	r.requests = r.requests + 1
+	r.requests++
 	r.slowest = max(r.slowest, time.Since(began))
 	if err != nil || page.Status != want {
 		r.failures = append(r.failures, fmt.Sprintf("%s to %s: status %d (%v): %.100q",
@@ -100,22 +100,27 @@ func TestRebootInTurn(t *testing.T) {
 	if *reboots == 0 {
 		t.Skip("needs -reboots")
 	}
+
 	s := newSite(t, "turn", lab.Server(*blogServer), lab.LAMP{Servers: 3, App: lab.WordPress})
 	defer logsOnFailure(t, s)
+
 	r := &readership{author: logIn(t, s, installBlog(t, s))}
 	r.posts = r.rest("posts", nil)
+
 	settle := func() {
 		must.NoError(t, s.Until(t.Context(), "rs1", "drover mariadb status --check"))
 		for _, node := range s.Config.LAMP.DirectorNodes() {
 			must.NoError(t, s.Until(t.Context(), node, "test $(drover ipvsadm -Ln -t 192.0.2.100:80 | grep -c 'Route *1 ') = 3"))
 		}
 	}
+
 	settle()
 
 	var visitors sync.WaitGroup
 	ctx, stop := context.WithCancel(t.Context())
 	defer visitors.Wait()
 	defer stop()
+
 	for v := range 4 {
 		visitors.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
@@ -124,14 +129,17 @@ func TestRebootInTurn(t *testing.T) {
 			}
 		})
 	}
+
 	r.during("switchover", func() {
 		run(t, s, "rs1", "drover mariadb switchover --to rs2")
 		settle()
 	})
+
 	r.during("restart of the primary's MariaDB", func() {
 		run(t, s, "rs2", "systemctl restart mariadb")
 		settle()
 	})
+
 	for range *reboots {
 		r.during("switchover", func() {
 			run(t, s, "rs1", "drover mariadb switchover --to rs1")
@@ -145,6 +153,7 @@ func TestRebootInTurn(t *testing.T) {
 			})
 		}
 	}
+
 	stop()
 	visitors.Wait()
 
@@ -157,5 +166,6 @@ func TestRebootInTurn(t *testing.T) {
 			return nil
 		}))
 	}
+
 	t.Logf("all %d confirmed posts are on every server", len(r.published))
 }

@@ -38,6 +38,7 @@ func TestWordPress(t *testing.T) {
 	web := lab.Server(*blogServer)
 	s := newSite(t, "blog", web, machines)
 	defer func() { logsOnFailure(t, s) }()
+
 	checkRelay(t, s)
 	password := installBlog(t, s)
 	a := logIn(t, s, password)
@@ -47,6 +48,7 @@ func TestWordPress(t *testing.T) {
 	kept, deleted := usePictures(a)
 	usePlugin(a)
 	checkBlog(t, s, posts, kept, deleted)
+
 	files := sameFiles(t, s)
 
 	// The backup is from a replica, and the last post is only in the binary logs of a new primary.
@@ -55,6 +57,7 @@ func TestWordPress(t *testing.T) {
 	onAllServers(t, s, lamp.Blog, http.StatusOK, "Sheep")
 	posts["After the backup"] = a.publish("After the backup")
 	must.NoError(t, s.Until(t.Context(), "rs2", "drover backup restore --dry-run --mariadb --to "+run(t, s, "rs3", "date -d '1 second' +%T")))
+
 	repository := copyRepository(t, s)
 	must.NoError(t, s.Down())
 
@@ -64,6 +67,7 @@ func TestWordPress(t *testing.T) {
 	if diff := cmp.Diff(files, sameFiles(t, s)); diff != "" {
 		t.Errorf("files (-lost site +new site):\n%s", diff)
 	}
+
 	awaitPlugin(t, s, 2)
 	a = logIn(t, s, password)
 	onAllServers(t, s, a.publish("After the recovery"), http.StatusOK, "After the recovery")

@@ -48,6 +48,7 @@ func TestSlowAcknowledgers(t *testing.T) {
 	s := slowSite(t, 3)
 	db1, db2, db3 := s.nodes[0], s.nodes[1], s.nodes[2]
 	s.healthy()
+
 	refusesWithoutDB1 := func(why string) {
 		t.Helper()
 		mend := db2.isolate()
@@ -59,11 +60,14 @@ func TestSlowAcknowledgers(t *testing.T) {
 	for _, n := range s.nodes {
 		n.stopAgent()
 	}
+
 	db1.sql("DROP TABLE drover.notes")
 	db2.sql("DO MASTER_GTID_WAIT('" + db1.sql("SELECT @@gtid_binlog_pos") + "')")
+
 	for _, n := range s.except(db3) {
 		n.write("drover.conf", strings.Replace(n.read("drover.conf"), fmt.Sprintf("server db3 %s\n", db3.addr), "", 1))
 	}
+
 	refusesWithoutDB1(db3.addr.String() + " is not in drover.conf")
 
 	t.Log("the agent adds the notes, and reports the server")
@@ -85,10 +89,12 @@ func TestSlowAcknowledgers(t *testing.T) {
 
 	t.Log("another replica is welcome until it turns semi-sync on")
 	db1.sql("GRANT REPLICATION SLAVE ON *.* TO repl IDENTIFIED BY 'repl'")
+
 	follow := func(semiSync int) {
 		db3.sql(fmt.Sprintf("STOP SLAVE; SET GLOBAL rpl_semi_sync_slave_enabled=%d; CHANGE MASTER TO master_port=3306, master_user='repl', master_password='repl'; START SLAVE", semiSync))
 		s.await("db3 to connect", func() bool { return strings.Contains(db1.sql("SHOW PROCESSLIST"), "\trepl\t") })
 	}
+
 	follow(0)
 	db1.ok("status", "--check")
 	follow(1)

@@ -25,10 +25,12 @@ func TestSlowAutoFailover(t *testing.T) {
 func TestSlowAutoFailoverWaits(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newAutoSite(t, 2, "failover_limit 1 1h")
 	db1 := s.healthy()
 	db2 := s.nodes[1]
 	l := s.startLoad(gentle)
+
 	db1.takeOrders()
 	s.contains(db1.checkFailover(), "the primary db1 works")
 	s.healthy()
@@ -65,10 +67,12 @@ func TestSlowAutoFailoverWaits(t *testing.T) {
 	s.contains(db1.checkFailover(), `"from"`)
 	db1.orderFailover()
 	db2.start()
+
 	for _, n := range s.nodes {
 		n.write("drover.conf", strings.Replace(n.read("drover.conf"), "failover auto", "failover manual", 1))
 		n.in(n.host, "drover", "agent", "reload")
 	}
+
 	db2.ok("rejoin")
 	s.await("the end of the terms", func() bool {
 		return db2.sql("SELECT COUNT(*) FROM drover.notes WHERE name='terms'") == db2.sql("SELECT 0")

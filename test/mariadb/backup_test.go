@@ -81,12 +81,14 @@ func TestSlowBackupFollowsThePrimary(t *testing.T) {
 func TestSlowBackupOfAFullServer(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := bareSite(t, options{servers: 2})
 	db := s.nodes[0]
 	s.must(s.lab.StopServer(t.Context(), lab.Director)) // its checks would free connections
 	db.start()
 	db.ok("init", "--primary")
 	db.sql(shop + "; GRANT ALL ON *.* TO boss IDENTIFIED BY 'boss'; SET GLOBAL max_connections=10")
+
 	fill := func(user string) {
 		clients := s.client(lab.Client, "tcp", netip.AddrPortFrom(db.addr, 3306).String(), user, user)
 		for conn, err := clients.Conn(t.Context()); err == nil; conn, err = clients.Conn(t.Context()) {
@@ -104,6 +106,7 @@ func TestSlowBackupOfAFullServer(t *testing.T) {
 		fill("boss")
 		return db.root.Ping() != nil
 	})
+
 	db.backup("run")
 	db.startAgent()
 	db.awaitArchive()

@@ -31,6 +31,7 @@ func TestSlowFailedClone(t *testing.T) {
 	db2.start()
 	db2.copySecret()
 	db2.sql("CREATE DATABASE blog; CREATE TABLE blog.posts SELECT 'hello' title")
+
 	onlyOnPrimary := func(statement string) { db1.sql("SET sql_log_bin=0; " + statement) }
 	if onMySQL {
 		onlyOnPrimary("CREATE TABLESPACE elsewhere")
@@ -50,6 +51,7 @@ func TestSlowFailedClone(t *testing.T) {
 	db2.ok("init", "--clone", "--yes")
 	db2.startAgent()
 	s.healthy()
+
 	l := s.startLoad(2 * gentle)
 
 	t.Log("a copy that breaks off changes nothing")
@@ -59,6 +61,7 @@ func TestSlowFailedClone(t *testing.T) {
 	if status := db1.status(); status.Writes != mariadb.WritesProtected {
 		t.Fatalf("writes are %s after a failed copy", status.Writes)
 	}
+
 	onlyOnPrimary("DROP TABLE IF EXISTS shop.damaged")
 
 	t.Log("the primary does not go on alone while a server is silent")
@@ -87,6 +90,7 @@ func TestSlowCloneOfLastReplica(t *testing.T) {
 	db1, db2 := s.nodes[0], s.nodes[1]
 	db1.sql(`USE shop; CREATE TABLE hits (id INT AUTO_INCREMENT PRIMARY KEY) ENGINE=MyISAM; CREATE TABLE visits (n INT) ENGINE=` + either("Aria", "MyISAM") + `;
 		CREATE TABLE sessions (n INT) ENGINE=MEMORY; INSERT INTO sessions VALUES (0)`)
+
 	const tables = "CHECKSUM TABLE shop.hits, shop.visits, shop.sessions"
 	l := s.startLoad(2 * gentle)
 
@@ -95,6 +99,7 @@ func TestSlowCloneOfLastReplica(t *testing.T) {
 	var writer sync.WaitGroup
 	defer writer.Wait()
 	defer stop()
+
 	writer.Go(func() {
 		for ctx.Err() == nil {
 			if _, err := db1.root.Exec("USE shop; INSERT INTO hits VALUES (); INSERT INTO visits VALUES (1); UPDATE sessions SET n=n+1; DO SLEEP(0.01)"); err != nil {
@@ -103,16 +108,19 @@ func TestSlowCloneOfLastReplica(t *testing.T) {
 			}
 		}
 	})
+
 	// Writes go on while the replica is held up in the middle of its load.
 	if !db2.interruptAt(regexp.MustCompile("CREATE TABLE .orders"), 1, func(func()) { l.flows(2) }, "rejoin", "--clone") {
 		t.Fatal("the clone did not load the orders")
 	}
+
 	stop()
 	writer.Wait()
 	s.healthy()
 	s.await("the same rows", func() bool { return db1.sql(tables) == db2.sql(tables) })
 
 	db2.write("conf.d/60-watch.cnf", "[mysqld]\n"+either("", "performance-schema=ON\n"))
+
 	for _, write := range []string{"UPDATE shop.sessions SET n=-1", ""} {
 		t.Logf("a restart empties the replica's MEMORY table; then: %q", write)
 		db2.start()
@@ -134,6 +142,7 @@ func TestSlowCloneOfLastReplica(t *testing.T) {
 		db2.sql("FLUSH LOCAL TABLES")
 		db1.ok("verify", "shop.sessions")
 	}
+
 	l.verify()
 
 	t.Log("binary logs expire on the replica")

@@ -14,6 +14,7 @@ func TestSlowCloneIsUndone(t *testing.T) {
 	db1.insertOrders(1, 3)
 	db1.ok("verify")
 	db2.unlogged("CREATE TABLE shop.own SELECT 7 n")
+
 	const state = "SELECT n, (SELECT COUNT(*) FROM shop.orders), @@global.max_allowed_packet, @@log_bin_trust_function_creators FROM shop.own"
 	before := db2.sql(state)
 	undone := func() {

@@ -33,14 +33,17 @@ func (n *node) runsEvents(enabled string, others ...*node) {
 func TestSlowEvents(t *testing.T) {
 	s := slowSite(t, 2)
 	db1, db2 := s.nodes[0], s.nodes[1]
+
 	for _, n := range s.nodes {
 		n.write("conf.d/50-server.cnf", "[mysqld]\nevent_scheduler=ON\n")
 	}
+
 	db1.sql(`SET GLOBAL event_scheduler=ON; CREATE TABLE shop.ticks (id SERIAL, server INT UNSIGNED);
 		CREATE EVENT shop.tick ON SCHEDULE EVERY 1 SECOND DO INSERT INTO shop.ticks (server) VALUES (@@server_id);
 		CREATE EVENT shop.off ON SCHEDULE EVERY 1 SECOND DISABLE DO DELETE FROM shop.ticks;
 		SET NAMES latin1, sql_mode=ANSI_QUOTES, time_zone='+08:00';
 		CREATE DEFINER=shop EVENT shop."why?" ON SCHEDULE EVERY 1 DAY DO DELETE FROM "orders" WHERE 'é'=''`)
+
 	want := db1.sql(describeEvents)
 
 	t.Log("a switchover moves the events as they are, and the scheduler")
@@ -49,6 +52,7 @@ func TestSlowEvents(t *testing.T) {
 	if got := db2.sql(describeEvents); got != want {
 		t.Errorf("the events are\n%s\nwant\n%s", got, want)
 	}
+
 	s.healthy()
 
 	t.Log("an event that goes on running stops a switchover")
@@ -77,6 +81,7 @@ func TestSlowEvents(t *testing.T) {
 	if got := db2.sql("SELECT @@event_scheduler"); got != "OFF" {
 		t.Fatalf("the old primary's scheduler is %s", got)
 	}
+
 	db2.ok("rejoin")
 	db2.startAgent()
 	db1.runsEvents("later tick", db2)

@@ -91,11 +91,13 @@ func TestSlowInitOfMasterMaster(t *testing.T) {
 
 	t.Log("init refuses while both take writes")
 	db2.sql("SET sql_log_bin=0; CREATE PROCEDURE shop.busy() LOOP SET sql_log_bin=1; UPDATE shop.orders SET id=-id WHERE ABS(id)=2; DO SLEEP(0.05); END LOOP")
+
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
 		_, _ = db2.root.Exec("CALL shop.busy()") // until it is killed
 	}()
+
 	db1.awaitSQL("SELECT MIN(id) FROM shop.orders", "-2")
 	db1.refuses("takes writes too", "init", "--primary", "--yes")
 	busy := db2.sql("SELECT id FROM information_schema.processlist WHERE user='root' AND db='shop'")
@@ -108,11 +110,13 @@ func TestSlowInitOfMasterMaster(t *testing.T) {
 	db1.write("conf.d/99-late.cnf", "[mysqld]\nbind-address=0.0.0.0\n")
 	db1.refuses("has its old settings again", "init", "--primary", "--yes")
 	db1.wantSQL("SELECT @@read_only IN ('0', 'OFF'), @@extra_port, COUNT(*) FROM mysql.global_priv WHERE User LIKE 'drover%'", "1\t0\t0")
+
 	for _, file := range []string{"conf.d/90-drover.cnf", "mariadb.secret", "mariadb-check.secret"} {
 		if _, err := os.Stat(db1.path(file)); err == nil {
 			t.Errorf("a failed init has left %s", file)
 		}
 	}
+
 	s.must(os.Remove(db1.path("conf.d/99-late.cnf")))
 	db2.sql("INSERT INTO shop.orders VALUES (10)")
 	db1.awaitSQL(countOrders, "3")
@@ -123,6 +127,7 @@ func TestSlowInitOfMasterMaster(t *testing.T) {
 	if !onMySQL {
 		db1.wantSQL("SELECT @@strict_password_validation", "1")
 	}
+
 	db1.startAgent()
 	db2.copySecret()
 	db2.awaitSQL("SELECT name FROM drover.state", "db1")
@@ -130,6 +135,7 @@ func TestSlowInitOfMasterMaster(t *testing.T) {
 	if onMySQL { // which shows the setting as a variable
 		db2.start()
 	}
+
 	preview := db2.ok("init", "--dry-run")
 	s.contains(preview, either("skip-slave-start", "skip_replica_start"))
 	s.contains(preview, "skip-errors=1062")

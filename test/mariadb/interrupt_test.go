@@ -86,6 +86,7 @@ func (n *node) killedAt(step int, args ...string) bool {
 func TestSlowInterruptedCommands(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newSite(t, options{servers: 3})
 	old, next, third := s.nodes[0], s.nodes[1], s.nodes[2]
 	l := s.startLoad(2 * gentle)
@@ -108,6 +109,7 @@ func TestSlowInterruptedCommands(t *testing.T) {
 		}
 		kill()
 	}, "switchover", "--to", next.name)
+
 	s.contains(third.ok("switchover", "--to", next.name), "New replicas: db3")
 
 	t.Log("a replica that misses a switchover follows by itself")
@@ -121,6 +123,7 @@ func TestSlowInterruptedCommands(t *testing.T) {
 	for _, n := range []*node{next, third} {
 		both.Go(func() { _, _ = n.drover("switchover", "--to", n.name) })
 	}
+
 	both.Wait()
 	old = s.healthy()
 
@@ -131,22 +134,27 @@ func TestSlowInterruptedCommands(t *testing.T) {
 	l.flows(3) // these orders are only in one relay log
 	old.kill()
 	next.sql("STOP SLAVE")
+
 	release := next.hold("LOCK TABLES shop.orders READ")
 	for range 2 {
 		if _, err := next.within(time.Second, "failover"); err == nil {
 			t.Fatal("failover did not wait for the relay log")
 		}
 	}
+
 	release()
 	for _, step := range []int{1, 2, 3} {
 		next.killedAt(step, "failover")
 	}
+
 	next.failover("--to", next.name)
 	old.start()
 	old.force("INSERT INTO shop.orders VALUES (-7)")
+
 	for _, step := range []int{2, 4, 5, 6} {
 		old.killedAt(step, "rejoin")
 	}
+
 	old.ok("rejoin")
 	s.contains(old.rescued(), "@1=-7")
 	l.verify()

@@ -93,6 +93,7 @@ func TestMySQLSettingsThatLoseRows(t *testing.T) {
 	s := newSite(t, options{servers: 2})
 	db1, db2 := s.nodes[0], s.nodes[1]
 	s.healthy()
+
 	reports := func(text string) {
 		s.await("the problem "+text, func() bool { return strings.Contains(fmt.Sprint(db1.status().Problems), text) })
 	}
@@ -162,6 +163,7 @@ func TestMySQLRefusals(t *testing.T) {
 	s := bareSite(t, options{servers: 2})
 	db1, db2 := s.nodes[0], s.nodes[1]
 	db1.start()
+
 	for _, c := range []struct{ do, undo, want string }{
 		{"INSTALL PLUGIN rpl_semi_sync_master SONAME 'semisync_master.so'", "UNINSTALL PLUGIN rpl_semi_sync_master", "the old plugin rpl_semi_sync_master"},
 		{"SET PERSIST read_only=0", "RESET PERSIST", "RESET PERSIST read_only"},
@@ -173,6 +175,7 @@ func TestMySQLRefusals(t *testing.T) {
 		_, err = db1.root.Exec(c.undo)
 		s.must(err)
 	}
+
 	db1.write("conf.d/filter.cnf", "[mysqld]\nreplicate-do-db=shop\n")
 	db1.refuses("replicate_do_db is set", "init", "--primary")
 	s.must(os.Remove(db1.path("conf.d/filter.cnf")))
@@ -190,6 +193,7 @@ func TestMySQLRefusals(t *testing.T) {
 
 	t.Log("MariaDB can't join")
 	t.Cleanup(db2.kill)
+
 	s.must(os.Mkdir(db2.path("other"), 0o700))
 	s.must(database.InstallMariaDB(t.Context(), db2.path("other")))
 	db2.write("my.cnf", strings.Replace(myCnf, "DIR/data", "DIR/other", 1))

@@ -12,10 +12,12 @@ import (
 func TestSlowPair(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newSite(t, options{servers: 2, ipv6: true})
 	db1, db2 := s.nodes[0], s.nodes[1]
 	s.leads(s.writer, db1)
 	s.leads(s.reader, db2)
+
 	l := s.startLoad(2 * gentle)
 	l.stick(db1)
 

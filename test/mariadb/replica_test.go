@@ -84,6 +84,7 @@ func TestSlowReplicaProvesNothing(t *testing.T) {
 	s := slowSite(t, 2)
 	db1, db2 := s.nodes[0], s.nodes[1]
 	s.healthy()
+
 	refusesWithoutDB1 := func(why string) {
 		t.Helper()
 		mend := db2.isolate()
@@ -109,10 +110,12 @@ func TestSlowReplicaProvesNothing(t *testing.T) {
 	t.Log("RESET MASTER on the primary, which then passes the replica's position")
 	db1.ok("alone")
 	db2.sql("STOP SLAVE IO_THREAD")
+
 	s.await("RESET MASTER", func() bool {
 		_, err := db1.root.Exec(db1.resetBinlog())
 		return err == nil
 	})
+
 	db2.sql("START SLAVE IO_THREAD")
 	db2.awaitAlarm("as after RESET MASTER")
 	db1.insertOrders(10, 2000)

@@ -17,9 +17,11 @@ import (
 func TestSlowRotate(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newAutoSite(t, 2, "")
 	lb := s.director
 	db1 := s.healthy()
+
 	s.await("the secret on the director", func() bool { return strings.Contains(lb.cluster("secrets"), secrets.CheckSecret) })
 	s.contains(lb.in(lb.host, "sh", "-c", "! "+lb.clusterVariable()+" drover cluster rotate"), "reads a copy")
 	conf := strings.ReplaceAll(lb.read("../keepalived.conf"), db1.dir, lb.dir)
@@ -28,6 +30,7 @@ func TestSlowRotate(t *testing.T) {
 	lb.in(lb.host, "drover", "reload")
 	s.awaitPool(s.writer, "db1")
 	s.awaitPool(s.reader, "db2")
+
 	l := s.startLoad(gentle)
 
 	// The readers' pool may still be settling after the reload.
@@ -38,6 +41,7 @@ func TestSlowRotate(t *testing.T) {
 	failed := l.failed.Load()
 	down := downs()
 	begin := time.Now()
+
 	t.Log(lb.cluster("rotate"))
 	gap, _ := l.gap(begin)
 	t.Logf("it took %v; the longest pause of writes was %v", time.Since(begin), gap)
@@ -45,6 +49,7 @@ func TestSlowRotate(t *testing.T) {
 		t.Errorf("%d orders have failed, and the epoch is %s:\n%s",
 			l.failed.Load()-failed, db1.epoch(), lb.in(lb.host, "drover", "logs"))
 	}
+
 	s.wantSecret(old, false)
 	s.wantSecret(db1.read("mariadb.secret"), true)
 

@@ -14,10 +14,12 @@ func TestSlowFailedCommands(t *testing.T) {
 	s := slowSite(t, 2)
 	db1, db2 := s.nodes[0], s.nodes[1]
 	s.healthy()
+
 	l := s.startLoad(2 * gentle)
 	db1.stopAgent()
 	db2.stopAgent()
 	db1.sql("SET GLOBAL event_scheduler=ON")
+
 	unchanged := func() {
 		t.Helper()
 		const query = "SELECT @@read_only IN ('0', 'OFF'), @@rpl_semi_sync_master_enabled, @@rpl_semi_sync_slave_enabled, name, alone FROM drover.state"
@@ -25,6 +27,7 @@ func TestSlowFailedCommands(t *testing.T) {
 		s.contains(db2.sql(query), "0\t0\t1\tdb1\t0")
 		l.flows(2)
 	}
+
 	refuseRecord := func(n *node, when string) func() {
 		n.force("SET sql_log_bin=0; CREATE TRIGGER drover.no BEFORE " + when + " ON drover.state FOR EACH ROW SIGNAL SQLSTATE '45000'")
 		return func() { n.force("SET sql_log_bin=0; DROP TRIGGER drover.no") }
@@ -61,6 +64,7 @@ func TestSlowFullPrimary(t *testing.T) {
 	db1.stopAgent()
 	s.must(s.lab.StopServer(t.Context(), lab.Director))
 	db1.sql("GRANT ALL ON *.* TO boss IDENTIFIED BY 'boss'; SET GLOBAL max_connections=10")
+
 	// An account with all privileges also takes the connection that MariaDB keeps for root.
 	clients := s.client(lab.Client, "tcp", netip.AddrPortFrom(db1.addr, 3306).String(), "boss", "boss")
 	fill := func() {
@@ -68,6 +72,7 @@ func TestSlowFullPrimary(t *testing.T) {
 			t.Cleanup(func() { conn.Close() })
 		}
 	}
+
 	s.await("a full server", func() bool {
 		fill()
 		return db1.root.Ping() != nil

@@ -58,6 +58,7 @@ var readEveryKind = either("CHECKSUM TABLE t; SELECT *, row_start, row_end FROM 
 func TestSlowTakeOver(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := tutorialPair(t)
 	db1, db2 := s.nodes[0], s.nodes[1]
 	db2.refuses("run init --primary there", "init", "--primary")
@@ -66,6 +67,7 @@ func TestSlowTakeOver(t *testing.T) {
 	if _, err := os.Stat(db1.path("conf.d/90-drover.cnf")); err == nil {
 		t.Fatal("init wrote its settings without --yes")
 	}
+
 	s.contains(db1.ok("init", "--primary", "--dry-run"), either("'repl'@'%'", "Init turns GTIDs on"))
 	db1.killedAt(3, "init", "--primary", "--yes")
 	db1.ok("init", "--primary", "--yes")
@@ -77,10 +79,12 @@ func TestSlowTakeOver(t *testing.T) {
 	if !onMySQL { // whose replica receives nothing until its init
 		db2.sql("DO MASTER_GTID_WAIT('" + db1.sql("SELECT @@gtid_binlog_pos") + "')")
 	}
+
 	db1.startAgent()
 	db2.startAgent()
 	l := s.startLoad(2 * gentle)
 	s.contains(db2.ok("init", "--yes", "--json"), `"clone": false`)
+
 	for _, n := range s.nodes {
 		if strings.Contains(n.ok("init"), "restarted") {
 			t.Error("a second init restarted the server")
@@ -92,6 +96,7 @@ func TestSlowTakeOver(t *testing.T) {
 	release := db1.hold("LOCK TABLES " + odd + ".t WRITE")
 	db1.refuses("is in the way", "switchover")
 	release()
+
 	tx, err := s.through(db2.host, s.writer).Begin()
 	s.must(err)
 	_, err = tx.Exec("INSERT INTO shop.orders VALUES (-1)")
@@ -107,10 +112,12 @@ func TestSlowTakeOver(t *testing.T) {
 	db2.refuses("db2 is the primary", "rejoin")
 	s.contains(db1.ok("rejoin"), "Saved 1 transaction ")
 	s.contains(db1.rescued(), "@1=-2")
+
 	query := "USE " + odd + ";" + readEveryKind
 	if got, want := db1.sql(query), db2.sql(query); got != want {
 		t.Errorf("the clone has %q, want %q", got, want)
 	}
+
 	s.contains(db1.ok("rejoin", "--clone"), "Saved the old data")
 	l.verify()
 

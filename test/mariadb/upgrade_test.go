@@ -20,9 +20,11 @@ func TestSlowNewerReplica(t *testing.T) {
 	db1.sql("USE shop; CREATE TABLE prices WITH SYSTEM VERSIONING SELECT seq n FROM seq_1_to_100; UPDATE prices SET n=0 WHERE n<8")
 	db1.sql(`CREATE TABLE shop.page (a VARBINARY(9) DEFAULT 'wikitext', b BINARY(9) DEFAULT '''\\\n\r\Zé', c BINARY(2) DEFAULT 0xff27, d VARBINARY(4) DEFAULT '🐑',
 		e VARBINARY(1) DEFAULT '', f ENUM('a') DEFAULT 'a', g BLOB DEFAULT 'a') CHARSET binary`)
+
 	drover13 := db2.startNewer()
 	const systemColumns = "SELECT COUNT(*) FROM information_schema.columns WHERE table_schema='mysql'"
 	columns := db2.sql(systemColumns)
+
 	db2.copySecret()
 	drover13("init")
 	l := s.startLoad(2 * gentle)

@@ -222,6 +222,7 @@ func TestSlowReplicaDiffers(t *testing.T) {
 	if next := db2.failover(); next != db3 {
 		t.Fatalf("%s has taken over", next.name)
 	}
+
 	db3.wantSQL("SELECT COUNT(*) FROM shop.orders", "6")
 	db1.start()
 	db1.ok("rejoin")

@@ -50,13 +50,17 @@ func (s *site) fromOnePort() string {
 
 func TestVIPs(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t, options{servers: 2})
 	db1, db2 := s.nodes[0], s.nodes[1]
+
 	for _, n := range s.nodes { // the VIPs need no ARP settings, and pass a strict reverse path filter
 		s.in(n.host, "sysctl", "net.ipv4.conf.all.arp_ignore=0", "net.ipv4.conf.all.arp_announce=0", "net.ipv4.conf.all.rp_filter=1")
 	}
+
 	s.leads(s.writer, db1)
 	s.leads(s.reader, db2)
+
 	s.await("the servers with the other role to stand by, which is no problem", func() bool {
 		status := s.in(lab.Director, "drover", "status")
 		return strings.Count(status, "stands by") == 2 && strings.HasPrefix(status, "All is well")
@@ -67,6 +71,7 @@ func TestVIPs(t *testing.T) {
 	s.leads(s.reader, db1)
 	s.in(lab.Director, "drover", "server", "enable", db2.addr.String())
 	s.awaitPool(s.reader, "db2")
+
 	l := s.startLoad(gentle)
 
 	t.Log("a replica that lags loses the readers, raises an alarm, and can't take over")
@@ -75,6 +80,7 @@ func TestVIPs(t *testing.T) {
 	db1.awaitAlarm("s behind")
 	t.Log(db1.ok("status"))
 	db1.refuses("SHOW PROCESSLIST", "status", "--check")
+
 	metrics := s.in(db1.host, "curl", "-s", "--noproxy", "*", "http://127.0.0.1:9101/metrics")
 	s.contains(metrics, `drover_mariadb_lag_seconds{server="db2"}`)
 	s.contains(metrics, `drover_mariadb_primary{server="db1"} 1`)
@@ -103,6 +109,7 @@ func TestVIPs(t *testing.T) {
 	t.Log("the VIPs go with the block")
 	db1.write("drover.conf", "agent {\n}\n")
 	s.in(db1.host, "drover", "agent", "reload")
+
 	s.await("the VIPs to go", func() bool {
 		left := s.in(db1.host, "sh", "-c", "ip rule; ip route show table all; ip address; sysctl net.ipv4.conf.eth0.accept_local")
 		return !strings.Contains(left, s.writer.String()) && strings.Contains(left, "accept_local = 0")

@@ -19,6 +19,7 @@ drover realserver status | grep -c 'attached to  *eth0'`)
 		}
 		return nil
 	}
+
 	m.write(file, block+"directors {\n key_file /etc/drover/keys/agent.key\n}\n")
 	m.run("drover machines key /etc/drover/keys")
 	m.run("rm /etc/drover/realserver.saved && drover agent check && systemctl enable --now drover-agent")
@@ -26,6 +27,7 @@ drover realserver status | grep -c 'attached to  *eth0'`)
 	if log := m.run("journalctl --sync; journalctl -u drover-agent -o cat"); strings.Contains(log, "to drain") {
 		t.Errorf("a restart asks for a drain:\n%s", log)
 	}
+
 	// This service notes what the agent has done by the time that a web server would be stopped.
 	m.write("/run/systemd/system/web.service", "[Unit]\nBefore=multi-user.target\nAfter=drover-agent.service\n[Service]\nType=oneshot\n"+
 		"RemainAfterExit=yes\nExecStop=/bin/sh -c 'drover agent logs >/etc/drover/keys/seen'\n")
@@ -35,6 +37,7 @@ drover realserver status | grep -c 'attached to  *eth0'`)
 	m.booted()
 	m.wait("after the boot", inOrder)
 	m.run("grep 'asking the directors to drain' /etc/drover/keys/seen && systemctl is-active drover-drain && rm -r /etc/drover/keys")
+
 	seen := l.end()
 	if l.asked != len(l.failed) || l.refused > 0 {
 		t.Errorf("the real server has answered for the VIP by itself: %s", seen)
@@ -42,6 +45,7 @@ drover realserver status | grep -c 'attached to  *eth0'`)
 
 	m.run("ip address delete 192.0.2.100/32 dev lo; sysctl -w net.ipv4.conf.all.arp_ignore=0")
 	m.wait("drift is put right", inOrder)
+
 	m.wait("drift is told", func() error {
 		_, err := m.try("drover agent logs | grep 'was gone from lo'")
 		return err
@@ -58,13 +62,16 @@ drover realserver status | grep -c 'attached to  *eth0'`)
 			t.Errorf("after a start with %q: %v", wrong, err)
 		}
 	}
+
 	// The database's VIP has rules and a sysctl of its own. A later step sees that removing the
 	// package takes them away.
 	m.write(file, "mariadb {\n server rs1 192.0.2.11\n server rs2 192.0.2.12\n vip 192.0.2.102\n}\n")
 	m.run("systemctl reload drover-agent")
+
 	m.wait("the database's VIP", func() error {
 		_, err := m.try("ip rule | grep 192.0.2.102")
 		return err
 	})
+
 	m.run("rm " + file) // the administrator's own, which a purge would leave
 }

@@ -51,6 +51,7 @@ func testWayBack(t *testing.T, n *network, commit, version string) {
 		_, err := lvs1.try("ip address | grep " + vip)
 		return err
 	})
+
 	n.answers(t, vip, "rs1")
 	before := lvs1.run(rules)
 	alone := n.begin(vip)
@@ -67,18 +68,22 @@ func testWayBack(t *testing.T, n *network, commit, version string) {
 	lvs2.run("systemctl enable --now drover")
 	lvs1.is("MASTER")
 	lvs2.is("BACKUP")
+
 	pair := n.begin(vip)
 	pair.readOn(t, n, vip)
+
 	for _, m := range []*machine{lvs2, lvs1} {
 		m.goBack(version)
 		lvs1.is("MASTER")
 		lvs2.is("BACKUP")
 	}
+
 	n.finish()
 	t.Log("the pair:", pair.end())
 	if len(pair.failed) > 0 || pair.broken != nil {
 		t.Error("the clients of the pair have lost something")
 	}
+
 	open.end()
 	if open.broken == nil {
 		t.Error("the guide says that one director alone loses its open connections, but this one went on")

@@ -116,6 +116,7 @@ func TestWithoutSNMPD(t *testing.T) {
 		values, _ := s.walk(keepalived + ".2.3.1.4") // snmpd may not answer yet
 		return values["K.2.3.1.4.1"] == "INTEGER: 2"
 	}
+
 	logged := func(text string, n int) func() bool {
 		return func() bool { return strings.Count(s.read("director.log"), text) >= n }
 	}

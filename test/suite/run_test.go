@@ -23,6 +23,7 @@ func TestReport(t *testing.T) {
 	t.Chdir("testdata/tree")
 	tests, err := findTests(".")
 	must.NoError(t, err)
+
 	var out bytes.Buffer
 	r := &runner{out: &out, folder: t.TempDir(), tests: tests}
 	results, err := r.runAll(t.Context(), []slice{
@@ -38,6 +39,7 @@ func TestReport(t *testing.T) {
 	if r.report(results) == nil || strings.Count(out.String(), "\n") > detailLines+10 {
 		t.Errorf("want an error and a short report:\n%s", &out)
 	}
+
 	for _, want := range []string{
 		"red failed: sample TestFails/row\n", "the cause", "panic: in a goroutine", "undefined: missing",
 		"skips did not run these tests:\nsample TestSkips/row\n\n", "silent did not run these tests:\nsample TestGood\n\n",
@@ -74,6 +76,7 @@ func TestResume(t *testing.T) {
 		{name: "first", timeout: time.Hour, commands: run("rmdir later")},
 		{name: "second", timeout: time.Hour, commands: run("mkdir $SEED+10")},
 	}
+
 	var out bytes.Buffer
 	r := &runner{out: &out, folder: "results", seed: 7, commit: "old"}
 	results, err := r.runAll(t.Context(), all, true)
@@ -89,6 +92,7 @@ func TestResume(t *testing.T) {
 	results[1].Took = 725 * time.Second
 	out.Reset()
 	must.NoError(t, r.report(results))
+
 	equal(t, "table", `slice                        seed    time  result
 first                           -    0:01  ok
 second                          7   12:05  ok at old
@@ -98,6 +102,7 @@ total                               12:06
 
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()
+
 	for _, resume := range []bool{false, true} { // a new soak forgets the last one
 		results, err = r.runAll(interrupted, all, resume)
 		must.NoError(t, err)

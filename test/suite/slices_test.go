@@ -26,6 +26,7 @@ func equal[T any](t *testing.T, what string, want, got T) {
 func TestEveryTestRuns(t *testing.T) {
 	tests, err := findTests(root)
 	must.NoError(t, err)
+
 	runs := map[string]bool{}
 	for _, s := range plan {
 		for _, c := range s.commands {
@@ -33,6 +34,7 @@ func TestEveryTestRuns(t *testing.T) {
 			if len(selected) == 0 && len(c.packages()) > 0 {
 				t.Errorf("%s: this command selects no test: %s", s.name, c)
 			}
+
 			for _, test := range selected {
 				if strings.HasPrefix(test.name, "Test") || c.flag("fuzz") != "" {
 					runs[test.String()] = true
@@ -40,6 +42,7 @@ func TestEveryTestRuns(t *testing.T) {
 			}
 		}
 	}
+
 	for _, test := range tests {
 		// Benchmarks measure, and recorders write test data.
 		isTool := test.constraint != nil && !test.constraint.Eval(func(tag string) bool { return tag != "bench" && tag != "record" })
@@ -52,15 +55,18 @@ func TestEveryTestRuns(t *testing.T) {
 func TestSlicesNameWhatExists(t *testing.T) {
 	makefile, err := os.ReadFile(root + "/Makefile")
 	must.NoError(t, err)
+
 	for _, s := range plan {
 		if same, _ := choose(plan, []string{s.name}, check, everyday, required, rotating, soakOnly); len(same) != 1 {
 			t.Errorf("%d slices answer to the name %s", len(same), s.name)
 		}
+
 		for path := range strings.FieldsSeq(s.paths) {
 			if _, err := os.Stat(filepath.Join(root, path)); err != nil {
 				t.Errorf("%s: %v", s.name, err)
 			}
 		}
+
 		for target := range strings.FieldsSeq(s.needs) {
 			if !regexp.MustCompile(`\n` + strings.Replace(target, "setup-", "needs_", 1) + ` ?:`).Match(makefile) {
 				t.Errorf("%s: the Makefile has no %s", s.name, target)

@@ -111,9 +111,11 @@ func (c *cluster) wantNoProcess() {
 // collect the old folder too.
 func TestSlowNamespaceMadeAgain(t *testing.T) {
 	tier.Slow(t)
+
 	c := newCluster(t, lab.Config{Family: lab.V4})
 	c.balance(lab.V4, lab.Servers...)
 	check(t, "servers", lab.Servers, c.servers(lab.V4, 3))
+
 	old := c.pinFolder()
 	name := c.Namespace(lab.Director)
 	ip(t, "netns del "+name)
@@ -124,27 +126,33 @@ func TestSlowNamespaceMadeAgain(t *testing.T) {
 			_ = exec.Command("ip", "netns", "del", name).Run()
 		}
 	})
+
 	check(t, "connections", []string{}, c.connections())
 	check(t, "services", "", c.ipvsadm("-Sn"))
 	if out, err := c.try(lab.Director, "drover datapath status"); err == nil || !strings.Contains(err.Error(), "not loaded") {
 		t.Errorf("status of the new namespace: %v, %s", err, out)
 	}
+
 	check(t, "folders before the load", []string{old}, pinFolders(t))
 	c.run(lab.Director, "ip link add eth0 type veth peer name peer")
+
 	// The kernel takes a namespace down in its own time, and only then can a load see that it is gone.
 	eventually(t, limit, func() string {
 		c.run(lab.Director, "drover datapath load --interface eth0")
 		return cmp.Diff([]string{c.pinFolder()}, pinFolders(t))
 	})
+
 	if states, err := filepath.Glob(filepath.Join(runFolder, "state", "*.json")); err != nil || len(states) != 1 {
 		t.Errorf("saved settings %q, %v; want those of the new namespace alone", states, err)
 	}
+
 	c.run(lab.Director, "drover datapath unload")
 	ip(t, "netns del "+name)
 	must.NoError(t, c.Down())
 
 	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
+
 	again, err := lab.Up(ctx, c.Config)
 	must.NoError(t, err)
 	t.Cleanup(func() {
@@ -152,6 +160,7 @@ func TestSlowNamespaceMadeAgain(t *testing.T) {
 			t.Error(err)
 		}
 	})
+
 	c = &cluster{Lab: again, t: t}
 	c.balance(lab.V4, "rs2", "rs3")
 	check(t, "servers in the third namespace", []string{"rs2", "rs3"}, c.servers(lab.V4, 4))

@@ -24,10 +24,12 @@ http { access_log access.log; client_body_temp_path b; proxy_temp_path p; fastcg
 func TestSlowLoadAgreesWithLogs(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	conf := "virtual_server 192.0.2.100 8090 {\nlb_algo wrr\nlb_kind DR\nprotocol TCP\n"
 	for i := range lab.Servers {
 		conf += fmt.Sprintf("real_server 192.0.2.1%d 8090 {\nweight %d\n}\n", i+1, 3-i)
 	}
+
 	c, _ := directed(t, lab.Config{Mode: lab.DR, Family: lab.V4}, conf+"}\n")
 	var logs []string
 	for _, rs := range lab.Servers {
@@ -46,6 +48,7 @@ func TestSlowLoadAgreesWithLogs(t *testing.T) {
 
 		logs = append(logs, filepath.Join(folder, "access.log"))
 	}
+
 	if _, err := c.Exec(t.Context(), lab.Client, "sh", "-c", "echo 40000 40099 > /proc/sys/net/ipv4/ip_local_port_range"); err != nil {
 		t.Fatal(err)
 	}
@@ -55,10 +58,12 @@ func TestSlowLoadAgreesWithLogs(t *testing.T) {
 		Succeeded int
 		Servers   []struct{ Count int }
 	}
+
 	err := json.Unmarshal([]byte(output[max(0, strings.Index(output, "{")):]), &r)
 	if err != nil || r.Succeeded != 300 || len(r.Servers) != len(logs) {
 		t.Fatalf("want 300 answers from three servers, got %v:\n%s", err, output)
 	}
+
 	eventually(t, time.Minute, func() string { // nginx logs after it has answered
 		var total int
 		for i, file := range logs {

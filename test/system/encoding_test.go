@@ -38,8 +38,10 @@ virtual_server group % {
 func TestSlowEncodings(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	const gbk = "\xcd\xf8\xd5\xbe"
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
+
 	folder := t.TempDir()
 	write := func(name, text string) string {
 		path := filepath.Join(folder, name)
@@ -48,6 +50,7 @@ func TestSlowEncodings(t *testing.T) {
 		}
 		return path
 	}
+
 	shows := func(command, want string) {
 		t.Helper()
 
@@ -59,6 +62,7 @@ func TestSlowEncodings(t *testing.T) {
 			return ""
 		})
 	}
+
 	c.direct(write("keepalived.conf", strings.ReplaceAll(fileInGBK, "%", gbk)))
 	shows("drover status", "[网站]:tcp")
 	shows("drover vrrp --json", "VI_网站")

@@ -77,7 +77,8 @@ func TestSlowFlood(t *testing.T) {
 
 	// An entry that gave its place to another rests for seconds, and is in use until then: none does so where less
 	// than a quarter is free (has_spare in bpf/table/half_open.h).
-	if used := uint64(status.Connections); used > uint64(status.Capacity)*3/4 || status.MemoryBytes != memory {
+	used := uint64(status.Connections)
+	if used > uint64(status.Capacity)*3/4 || status.MemoryBytes != memory {
 		t.Errorf("%d of %d entries in use, memory %d, before %d", used, status.Capacity, status.MemoryBytes, memory)
 	}
 	if halfOpen > floodCapacity/2+runtime.NumCPU() { // of CPUs that ask at once each may add one

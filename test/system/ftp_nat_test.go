@@ -19,11 +19,13 @@ import (
 func TestSlowFTPByNAT(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{Mode: lab.NAT})
 	servers := []string{"rs1", "rs2", "rs3"}
 	for _, rs := range servers {
 		c.serveFTP(rs)
 	}
+
 	for f, ways := range map[lab.Family][]string{lab.V4: {"PASV", "EPSV", "PORT", "EPRT"}, lab.V6: {"EPSV", "EPRT"}} {
 		for persistence, spread := range map[string]int{"": 3, " -p 300": 1} {
 			service := "-t " + c.vip(f, 21)
@@ -60,6 +62,7 @@ func TestSlowFTPByNAT(t *testing.T) {
 	for _, rs := range servers {
 		c.ipvsadm("-a -t " + c.vip(lab.V4, 21) + " -r " + c.rip(rs, lab.V4, 21) + " -b")
 	}
+
 	if err := c.Do(lab.Client, func() error { return fetchStrictly(c.vip(lab.V4, 21), []string{"EPSV"}, map[string]bool{}) }); err != nil {
 		t.Errorf("FULLNAT: %v", err)
 	}

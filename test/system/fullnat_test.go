@@ -58,6 +58,7 @@ func TestFullNAT(t *testing.T) {
 		t.Run(string(layout), func(t *testing.T) {
 			tier.Case(t, layout == lab.OneArm)
 			t.Parallel()
+
 			const grouped, tcpCheck = "laddr_group_name local", "TCP_CHECK {\n }"
 			own := fullNATService("192.0.2.100 81", "TCP", "", servers[0]+" 8080", tcpCheck)
 			c, file := directed(t, lab.Config{Mode: lab.FNAT, Layout: layout, Family: lab.Both}, localGroup+own+
@@ -65,7 +66,9 @@ func TestFullNAT(t *testing.T) {
 				fullNATService("192.0.2.100 53", "UDP", grouped, servers[0]+" 53", "")+
 				fullNATService("2001:db8:2::100 80", "TCP", grouped, servers[0]+" 8080", tcpCheck)+
 				fullNATService("2001:db8:2::100 81", "TCP", grouped, servers[1]+" 8080", tcpCheck))
+
 			c.awaitOutput("ip -6 address show dev eth0", "2001:db8:2::200/128", true)
+
 			for _, row := range []struct {
 				name   string
 				family lab.Family
@@ -81,14 +84,17 @@ func TestFullNAT(t *testing.T) {
 					t.Errorf("%s: the server saw %s, %v; want %s", row.name, got, err, row.want)
 				}
 			}
+
 			for _, f := range []lab.Family{lab.V4, lab.V6} {
 				if _, err := c.transfer(f); err != nil {
 					t.Errorf("%s: %v", f, err)
 				}
 			}
+
 			if got, err := c.echo(lab.V4, "hello"); err != nil || got != "rs1 hello" {
 				t.Errorf("UDP: %q, %v", got, err)
 			}
+
 			c.awaitOutput("drover status", "All is well", true)
 
 			saved := filepath.Join(t.TempDir(), "saved")

@@ -15,6 +15,7 @@ import (
 func TestSlowGoInstall(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	folder := t.TempDir()
 	output := func(dir, name string, arguments ...string) string {
 		t.Helper()
@@ -29,6 +30,7 @@ func TestSlowGoInstall(t *testing.T) {
 
 		return strings.TrimSpace(string(out))
 	}
+
 	const module = "github.com/drover-lvs/drover"
 	commit := output(".", "git", "rev-parse", "HEAD")
 	clone := filepath.Join(folder, "drover.git")
@@ -38,11 +40,13 @@ func TestSlowGoInstall(t *testing.T) {
 	oldest := output(".", "env", "-u", "GOROOT", "GOTOOLCHAIN=go1.26.8", "go", "env", "GOROOT")
 	install := exec.CommandContext(t.Context(), oldest+"/bin/go", "install", module+"/cmd/drover@"+commit)
 	install.Dir = folder
+
 	install.Env = append(os.Environ(), "HOME="+folder, "GOBIN="+folder, "CGO_ENABLED=0", "GOFLAGS=-trimpath", "GOPRIVATE="+module,
 		"GOROOT="+oldest, "GOTOOLCHAIN=local",
 		"GOCACHE="+output(".", "go", "env", "GOCACHE"), "GOMODCACHE="+filepath.Join(folder, "modules"),
 		"GOPROXY=file://"+output(".", "go", "env", "GOMODCACHE")+"/cache/download", "GOSUMDB=off", // what the test was built of is there
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+clone+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+module)
+
 	if out, err := install.CombinedOutput(); err != nil {
 		t.Fatalf("go install: %v\n%s", err, out)
 	}

@@ -43,16 +43,19 @@ func TestSlowKill(t *testing.T) {
 			held, release := context.WithCancel(t.Context())
 			lost := make(chan error, 1)
 			go func() { lost <- hold(held, sessions) }()
+
 			load := c.startLoop(row.family, longTimeout)
 
 			killed, finished := c.storm(row.family, longer(stormTime))
 			if killed < fates || finished < fates {
 				t.Errorf("%d commands were killed and %d finished: too few to judge by", killed, finished)
 			}
+
 			took := c.tidy(row.family)
 			if took > pins.LockWait/2+10*calm { // the load is on now
 				t.Errorf("three commands after the storm took %v, before %v: is the table locked?", took, calm)
 			}
+
 			check(t, "services after the storm", before, c.saved())
 
 			loop := load.end()
@@ -61,6 +64,7 @@ func TestSlowKill(t *testing.T) {
 			if err := <-lost; err != nil {
 				t.Errorf("long-lived connections: %v", err)
 			}
+
 			c.ipvsadm("-C")
 			left := map[string]uint32{}
 			for _, m := range c.status().Maps {
@@ -68,6 +72,7 @@ func TestSlowKill(t *testing.T) {
 					left[m.Name] = m.Entries
 				}
 			}
+
 			check(t, "entries after -C", map[string]uint32{"services": 0, "virtuals": 0}, left)
 			t.Logf("%d commands killed, %d finished; %s; %d connections went on; 3 commands afterwards in %v",
 				killed, finished, loop, len(sessions), took.Round(time.Millisecond))

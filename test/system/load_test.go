@@ -114,6 +114,7 @@ func TestLoadAndUnload(t *testing.T) {
 	c.stopForwarding()
 	untouched := c.footprint()
 	check(t, "footprint of a fresh director", footprint{Forwarding: []string{"0", "0"}}, untouched)
+
 	for _, line := range []string{
 		"ipvsadm", "ipvsadm -Ln", "ipvsadm -Lnc", "ipvsadm -Ln --stats", "ipvsadm -Sn", "ipvsadm-save -n", "ipvsadm -Z", "ipvsadm -C",
 	} {
@@ -126,6 +127,7 @@ func TestLoadAndUnload(t *testing.T) {
 	service := "-t " + c.vip(lab.V4, httpPort)
 	loaded := "drover: data path loaded on eth0 (TC), eth1 (TC)\n"
 	check(t, "first command that adds", outcome{Stderr: loaded}, c.typed(root, "ipvsadm -A "+service))
+
 	for _, f := range families {
 		if f == lab.V6 {
 			check(t, "second one", outcome{}, c.typed(root, "ipvsadm -A -t "+c.vip(f, httpPort)))
@@ -133,12 +135,14 @@ func TestLoadAndUnload(t *testing.T) {
 		c.addServer(f, "rs1")
 		c.addServer(f, "rs2")
 	}
+
 	working := footprint{TC: []string{"lo", "eth0", "eth1"}, Forwarding: []string{"1", "1"}, Pinned: true}
 	for _, f := range families {
 		for _, rs := range []string{"rs1", "rs2"} {
 			working.Neighbours = append(working.Neighbours, c.Topology.Addr(rs, f).String())
 		}
 	}
+
 	slices.Sort(working.Neighbours)
 	check(t, "footprint while loaded", working, c.footprint())
 	check(t, "servers", []string{"rs1", "rs2"}, c.servers(lab.V4, 4))
@@ -148,6 +152,7 @@ func TestLoadAndUnload(t *testing.T) {
 	if _, _, err := c.ask("GET", c.url(lab.V4, "/"), nil); !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("request to the VIP after unload: %v, want the host's refusal", err)
 	}
+
 	notLoaded := `drover: the data path is not loaded in this network namespace ("drover datapath load" does it)` + "\n"
 	check(t, "second unload", outcome{1, "", notLoaded}, c.typed(root, "drover datapath unload"))
 	check(t, "upgrade of nothing", outcome{1, "", notLoaded}, c.typed(root, "drover datapath upgrade"))

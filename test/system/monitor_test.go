@@ -31,11 +31,14 @@ func (c *cluster) monitorClient(compress bool) *http.Client {
 // TestMonitor: the stream and the history show real connections, and a server that fails.
 func TestMonitor(t *testing.T) {
 	t.Parallel()
+
 	cfg := lab.Config{Mode: lab.DR}
 	c, _ := directed(t, cfg, pool(cfg, "", 1, 2))
 	c.serves("11=1 12=1")
+
 	client := c.monitorClient(true)
 	client.Timeout = 3 * time.Minute
+
 	get := func(path string) *http.Response {
 		t.Helper()
 
@@ -47,8 +50,10 @@ func TestMonitor(t *testing.T) {
 
 		return answer
 	}
+
 	answer := get("/v1/stream")
 	check(t, "compressed", true, answer.Uncompressed)
+
 	lines := bufio.NewReader(answer.Body)
 	await := func(text string) {
 		t.Helper()
@@ -58,6 +63,7 @@ func TestMonitor(t *testing.T) {
 			}
 		}
 	}
+
 	await("event: snapshot")
 	sessions := c.openAll(lab.V4, 6)
 	await(`"total":{"active":6`)
@@ -77,6 +83,7 @@ func TestMonitor(t *testing.T) {
 
 		return ""
 	})
+
 	c.stopServer("rs1")
 	await("Removing service")
 }

@@ -60,18 +60,22 @@ func TestSlowOlderDataPath(t *testing.T) {
 	for _, row := range older {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
+
 			old := release.Program(t, row.commit)
 			cfg := lab.Config{Mode: lab.NAT, Family: lab.V4, Tuned: true} // the older versions lose packets on others
 			c := newCluster(t, cfg)
 			text := "vrrp_instance VI_1 {\n interface eth0\n virtual_router_id 51\n version 3\n advert_int 0.2\n virtual_ipaddress {\n 192.0.2.100/32\n }\n}\n" +
 				pool(cfg, "", 1, 2, 3)
+
 			// On another port of the servers: they would take two connections from one port of the client for one.
 			text += strings.NewReplacer("192.0.2.100", c.Topology.Addr(lab.Director, lab.V4).String(), " 8080 {", " 80 {").Replace(pool(cfg, "", 1, 2, 3))
 			file := filepath.Join(t.TempDir(), "keepalived.conf")
 			must.NoError(t, os.WriteFile(file, []byte(text), 0o644))
+
 			first := c.direct(file, func(cmd *exec.Cmd) { cmd.Path = old })
 			c.isMaster()
 			c.answers("the older version")
+
 			sessions := c.openAll(lab.V4, 3)
 			others := c.startLoopOf(lab.V4, c.own(longTimeout))
 
@@ -79,14 +83,17 @@ func TestSlowOlderDataPath(t *testing.T) {
 			c.direct(file)
 			took := c.answers("this version has come")
 			load := c.startLoop(lab.V4, longTimeout)
+
 			for _, s := range sessions {
 				if err := s.post(1000); err != nil {
 					t.Errorf("a connection that the older version has begun: %v", err)
 				}
 			}
+
 			if !c.status().ThisVersion {
 				t.Error("the data path is the older version's still")
 			}
+
 			wait(t, time.Second)
 			load.end().within(t, 0)
 			others.end().within(t, 0)

@@ -106,8 +106,10 @@ func TestSlowProbes(t *testing.T) {
 func TestSlowBypassedRules(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c := newCluster(t, lab.Config{Mode: lab.NAT})
 	c.balance(lab.V4, lab.Servers...)
+
 	for _, line := range []string{
 		"add table ip site",
 		"add chain ip site in { type filter hook input priority 0 ; }",
@@ -118,6 +120,7 @@ func TestSlowBypassedRules(t *testing.T) {
 	} {
 		c.run(lab.Director, "nft "+line)
 	}
+
 	c.awaitFindings()
 	c.run(lab.Director, "nft add rule ip site in ip saddr 203.0.113.66 drop")
 	c.awaitFindings("drop_bypassed")
@@ -130,6 +133,7 @@ func TestSlowBypassedRules(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	text := "virtual_server 192.0.2.100 80 {\nprotocol TCP\nlb_algo rr\nlb_kind NAT\nreal_server 198.51.100.11 80 {\n}\n}\n"
 	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+
 	out := c.run(lab.Director, "drover config check "+file) // it exits with 0
 	for _, rule := range []string{"nft ip site post rule 2", "nft ip site pre rule 1"} {
 		if !strings.Contains(out, rule) {

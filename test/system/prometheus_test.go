@@ -35,7 +35,9 @@ func TestSlowAlertRules(t *testing.T) {
 func TestSlowPrometheus(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	const block = "drover {\n metrics 127.0.0.1:9650\n connection_sync {\n interface eth0\n no_key\n }\n %s\n}\n"
+
 	// The second director never becomes MASTER, however busy the machine is.
 	text := strings.Replace(fleetConfig, "@director2 priority 100", "@director2 track_interface {\n @director2 absent0\n @director2 }", 1)
 	c, file := directed(t, lab.Config{Mode: lab.DR, Directors: 2, OwnVRRP: true}, text+fmt.Sprintf(block, ""))
@@ -50,12 +52,14 @@ func TestSlowPrometheus(t *testing.T) {
 	f.run("director1", "drover server weight 192.0.2.11 7")
 	f.answers("with a MASTER")
 	f.openAll(lab.V4, 4)
+
 	f.awaitSeries(
 		`drover_server_active_connections{address="tcp/192.0.2.100:80",server="192.0.2.11:80"} == 2`,
 		`node_ipvs_backend_weight{local_address="192.0.2.100",local_port="80",remote_address="192.0.2.11",remote_port="80",proto="TCP"} == 7`,
 		`node_ipvs_connections_total >= 5`,
 		`keepalived_vrrp_state{iname="VI_1",intf="eth0",vrid="51",ip_address="192.0.2.100"} == 2`,
 		`keepalived_become_master_total > 0`)
+
 	_, err := f.Exec(t.Context(), "director1", "sh", "-c", // promtool dislikes one name, which is released
 		"curl -qsS --noproxy '*' http://127.0.0.1:9650/metrics | grep -v counter_drifts | promtool check metrics")
 	f.must(err)
@@ -65,6 +69,7 @@ func TestSlowPrometheus(t *testing.T) {
 	f.awaitSeries(`ALERTS{alertname="DroverNoServer",service="[192.0.2.100]:tcp:80"}`, `ALERTS{alertname="DroverCritical"}`)
 	f.awaitSeries(f.panelQueries("directors.json")...)
 	f.awaitSeries(f.panelQueries("real-servers.json")...)
+
 	rules, err := os.ReadFile(monitoring + "alerts.yml")
 	f.must(err)
 	names := regexp.MustCompile(`drover_\w+`).FindAllString(string(rules), -1)

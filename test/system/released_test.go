@@ -106,6 +106,7 @@ func takeOver(t *testing.T, old string) *cluster {
 	c := newCluster(t, cfg)
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(pool(cfg, "", 1, 2, 3)), 0o644))
+
 	first := c.direct(file, func(cmd *exec.Cmd) { cmd.Path = old })
 	has := func(server string) { // this version's commands don't read another's maps
 		t.Helper()
@@ -117,7 +118,9 @@ func takeOver(t *testing.T, old string) *cluster {
 			return ""
 		})
 	}
+
 	has("-r 192.0.2.12:80 -g -w 1")
+
 	for _, line := range []string{
 		"ipvsadm -A -t 192.0.2.100:8080 -s wlc -p 300", "ipvsadm -a -t 192.0.2.100:8080 -r 192.0.2.11 -g -w 3 -x 100 -y 50",
 		"ipvsadm -A -f 7 -s sh", "ipvsadm -a -f 7 -r 192.0.2.12 -i", "ipvsadm --set 600 60 120",
@@ -126,9 +129,11 @@ func takeOver(t *testing.T, old string) *cluster {
 	} {
 		c.run(lab.Director, old+" "+line)
 	}
+
 	has("-r 192.0.2.12:80 -g -w 0")
 	saved := c.run(lab.Director, old+" save")
 	c.end(first)
+
 	out, err := c.try(lab.Director, "ipvsadm -a "+large+" -r 192.0.2.13")
 	if err == nil || !strings.Contains(err.Error(), "another version") {
 		t.Errorf("this version adds a server under the release's programs: %v\n%s", err, out)
@@ -136,10 +141,12 @@ func takeOver(t *testing.T, old string) *cluster {
 
 	c.direct(file)
 	c.serves("11=1 12=0 13=1")
+
 	s := c.snapshot()
 	if !strings.Contains(c.run(lab.Director, "drover status"), "repair") {
 		t.Errorf("the reason is lost: %+v", s.VirtualServers)
 	}
+
 	check(t, "what the running data path has", commandsOf(saved), commandsOf(c.run(lab.Director, "drover save")))
 
 	text := filepath.Join(t.TempDir(), "saved")
@@ -149,6 +156,7 @@ func takeOver(t *testing.T, old string) *cluster {
 	c.run(lab.Director, "drover acl flush")
 	c.run(lab.Director, "drover restore "+text)
 	check(t, "what was saved as text", commandsOf(saved), commandsOf(c.run(lab.Director, "drover save")))
+
 	return c
 }
 
@@ -160,15 +168,18 @@ func refusesLargeService(t *testing.T, c *cluster, old string) {
 	for n := range 1024 {
 		fmt.Fprintf(&rules, "-a %s -r 192.0.2.13:%d -m\n", large, 1+n)
 	}
+
 	must.NoError(t, os.WriteFile(text, []byte(rules.String()), 0o644))
 	_, err := c.Exec(t.Context(), lab.Director, "sh", "-c", "ipvsadm -R < "+text)
 	must.NoError(t, err)
+
 	for _, line := range []string{"datapath upgrade", "ipvsadm -d " + large + " -r 192.0.2.11"} {
 		out, err := c.try(lab.Director, old+" "+line)
 		if err == nil || !strings.Contains(err.Error(), "map ") {
 			t.Errorf("the release must refuse %q with a service of 1,025 servers: %v\n%s", line, err, out)
 		}
 	}
+
 	check(t, "servers of the large service", 1025, len(c.listed(large)))
 }
 

@@ -20,17 +20,20 @@ import (
 // after, and the service under load, which is in both, is never without its servers.
 func TestSlowKillRestore(t *testing.T) {
 	tier.Slow(t)
+
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	c.balance(lab.V4, lab.Servers...)
 	underLoad := strings.Join(c.saved(), "\n") + "\n"
 	tables := [2]string{underLoad + manyRules(1), underLoad + manyRules(2)}
 	took := c.restore(tables[0])
+
 	check(t, "restored", strings.TrimSpace(tables[0]), strings.Join(c.saved(), "\n"))
 
 	sessions := c.openAll(lab.V4, 20)
 	held, release := context.WithCancel(t.Context())
 	lost := make(chan error, 1)
 	go func() { lost <- hold(held, sessions) }()
+
 	load := c.startLoop(lab.V4, longTimeout)
 	var listings atomic.Int32
 	mixed := make(chan error, 1)
@@ -49,6 +52,7 @@ func TestSlowKillRestore(t *testing.T) {
 			finished++
 		}
 	}
+
 	loop := load.end()
 	loop.within(t, 0)
 	release()
@@ -61,6 +65,7 @@ func TestSlowKillRestore(t *testing.T) {
 	if few() {
 		t.Errorf("%d restores killed, %d finished, %d listings: too few to judge by", killed, finished, listings.Load())
 	}
+
 	c.restore(tables[0])
 	check(t, "restored in the end", strings.TrimSpace(tables[0]), strings.Join(c.saved(), "\n"))
 	t.Logf("%d restores killed, %d finished, one takes %v; %d listings; %s", killed, finished,

@@ -18,6 +18,7 @@ import (
 func TestSlowRulesBothWays(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	c, _ := directed(t, lab.Config{}, steadyPool)
 	c.serves("11=1 12=1")
 	c.retype("through the director")
@@ -25,12 +26,14 @@ func TestSlowRulesBothWays(t *testing.T) {
 	c.run(lab.Director, "drover tune set --reason flood drop_entry 1")
 	var events []status.Event
 	c.call("GET /v1/events", nil, &events)
+
 	var changes []string
 	for _, e := range events {
 		if e.Kind == status.KindChange {
 			changes = append(changes, e.Message+": "+e.Reason)
 		}
 	}
+
 	for _, want := range []string{
 		"root set drop_entry to 1: flood",
 		"root added the access rule deny 203.0.113.128/25: a scanner",

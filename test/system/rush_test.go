@@ -18,13 +18,16 @@ import (
 // has what all of them asked for.
 func TestSlowRush(t *testing.T) {
 	tier.Slow(t)
+
 	rush := min(*soak*200, 1000)
 	c := newCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4})
 	c.balance(lab.V4, lab.Servers...)
+
 	want := c.saved()
 	service := "-t " + c.vip(lab.V4, 81)
 	c.ipvsadm("-A -s rr " + service)
 	want = append(want, "-A "+service+" -s rr")
+
 	var commands []string
 	for i := range rush {
 		// Half of them share a service, and half make one of their own.
@@ -37,11 +40,13 @@ func TestSlowRush(t *testing.T) {
 		commands = append(commands, command)
 		want = append(want, command)
 	}
+
 	clients := c.downloads(2)
 
 	// The commands are CPU-bound, so the timeout allows for a busy machine.
 	ctx, cancel := context.WithTimeout(t.Context(), 4*limit)
 	defer cancel()
+
 	begin := time.Now()
 	var running sync.WaitGroup
 	for _, command := range commands {
@@ -51,6 +56,7 @@ func TestSlowRush(t *testing.T) {
 			}
 		})
 	}
+
 	running.Wait()
 	took := time.Since(begin)
 

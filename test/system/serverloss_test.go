@@ -96,11 +96,13 @@ func killServer(t *testing.T, c *cluster, streams []*stream) {
 			must.NoError(t, syscall.Kill(p.PID, syscall.SIGKILL))
 		}
 	}
+
 	begin := time.Now()
 	err := lost.drain(limit)
 	if !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("transfer from the killed server: %v, want its end", err)
 	}
+
 	ended := time.Since(begin)
 	finish(t, others)
 
@@ -114,6 +116,7 @@ func killServer(t *testing.T, c *cluster, streams []*stream) {
 			t.Errorf("new connection: %v", err)
 		}
 	}
+
 	check(t, "new connections that rs1 refused, of 6", 2, refused)
 	c.deleteServer(lab.V4, "rs1")
 	check(t, "servers after -d", []string{"rs2", "rs3"}, c.servers(lab.V4, 6))

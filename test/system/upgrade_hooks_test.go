@@ -25,6 +25,7 @@ func TestSlowUpgradeToTC(t *testing.T) {
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()
+
 			old := release.Program(t, row.commit)
 			c := newCluster(t, lab.Config{Mode: lab.NAT, Family: lab.V4, Tuned: row.tuned})
 			web := "-t " + c.vip(lab.V4, httpPort)
@@ -37,6 +38,7 @@ func TestSlowUpgradeToTC(t *testing.T) {
 			} {
 				c.run(lab.Director, old+" "+line)
 			}
+
 			c.answers("the older version")
 			c.withoutLoss(func() {
 				done := c.run(lab.Director, "drover datapath upgrade")
@@ -50,6 +52,7 @@ func TestSlowUpgradeToTC(t *testing.T) {
 			if len(s.Problems())+len(s.Shared) > 0 || strings.Contains(c.run(lab.Director, "ip link"), "drover0") {
 				t.Errorf("the pair or a hook is left: %q, %+v", s.Problems(), s.Shared)
 			}
+
 			check(t, "the mark of this host's clients", uint32(7), c.explain("--in lo tcp 192.0.2.1:999 "+c.vip(lab.V4, httpPort)).Mark)
 			c.run(lab.Director, "drover acl add deny 203.0.113.0/24 --in drover1")
 			check(t, "rules for this host's clients", 2, strings.Count(c.run(lab.Director, "drover save"), "--in lo"))

@@ -48,6 +48,7 @@ func TestSlowUpgrade(t *testing.T) {
 			held, release := context.WithCancel(t.Context())
 			lost := make(chan error, 1)
 			go func() { lost <- hold(held, sessions) }()
+
 			trail := c.trail()
 			echoes := c.startEchoes(row.family)
 			ports := newPortSet(sessions)
@@ -61,9 +62,11 @@ func TestSlowUpgrade(t *testing.T) {
 				}
 				check(t, "services after a kill", before, c.saved())
 			}
+
 			if killed < 3 {
 				t.Errorf("%d upgrades were killed", killed)
 			}
+
 			c.upgradeByForce(1)
 			if !c.status().ThisVersion {
 				t.Error("another version's programs run")
@@ -71,18 +74,22 @@ func TestSlowUpgrade(t *testing.T) {
 
 			loop := load.end()
 			loop.within(t, 0)
+
 			sent, err := echoes.end()
 			if err != nil {
 				t.Errorf("datagrams: %v\nmeanwhile:\n%s", err, c.trail().since(trail))
 			}
+
 			release()
 			if err := <-lost; err != nil {
 				t.Errorf("long-lived connections: %v", err)
 			}
+
 			connections := loop.requests + len(sessions)
 			if row.mode == lab.DR { // the client's half alone is seen: a port used again goes on where it was
 				connections = ports.count()
 			}
+
 			c.wantCounted("-t "+c.vip(row.family, httpPort), 0, connections)
 			c.wantCounted("-u "+c.vip(row.family, echoPort), 1, sent)
 			took := eventually(t, limit, func() string { return c.datagramConnections() })

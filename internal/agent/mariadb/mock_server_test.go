@@ -67,7 +67,7 @@ func (m *mock) commit(kind, info string) {
 }
 
 func (m *mock) beat() {
-	m.Record.Heartbeat = m.Record.Heartbeat + beatEvery
+	m.Record.Heartbeat += beatEvery
 	m.beatAt = time.Now()
 	m.commit("Table_map", "table_id: 1 (drover.heartbeat)")
 }

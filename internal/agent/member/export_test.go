@@ -23,13 +23,16 @@ func TestOpensExportOfVersion1(t *testing.T) {
 	archive, err := zip.OpenReader(sampleExport)
 	must.NoError(t, err)
 	defer archive.Close()
+
 	director, err := fs.ReadFile(archive, exportedDirector)
 	must.NoError(t, err)
 	folder := t.TempDir()
 	must.NoError(t, cluster.Import(folder, director, "sample"))
+
 	s, err := cluster.OpenOn(folder, memory.New().Client())
 	must.NoError(t, err)
 	defer s.Close()
+
 	if key, err := s.Stored("secret/sync.key"); err != nil || len(key.Data) == 0 || s.Self().Name != "lvs1" {
 		t.Errorf("got the director %q, %d bytes of its secret, and %v", s.Self().Name, len(key.Data), err)
 	}

@@ -19,6 +19,7 @@ func TestRootParsesNoRequestOfAStranger(t *testing.T) {
 	director, server := oldPair(t, 1) // its token has expired
 	_, foreign := oldPair(t, 1)
 	joiner := &tls.Config{InsecureSkipVerify: true}
+
 	expect := func(name string, config *tls.Config, want string) {
 		t.Helper()
 
@@ -35,12 +36,14 @@ func TestRootParsesNoRequestOfAStranger(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", name, got, want)
 		}
 	}
+
 	as := func(m *member) *tls.Config {
 		config, err := m.session.OpenTLS()
 		must.NoError(t, err)
 		config.InsecureSkipVerify = true
 		return config
 	}
+
 	expect("a member", as(server), "400")
 	expect("no certificate", joiner, `403 {"error":"this token has expired`)
 

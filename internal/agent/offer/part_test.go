@@ -22,6 +22,7 @@ func TestLifeOfAnOffer(t *testing.T) {
 		c := clustertest.New(t)
 		web := c.Add("web1", cluster.Server)
 		began := time.Now()
+
 		host := daemon.Host{Log: slog.New(slog.DiscardHandler), State: t.TempDir()}
 		start := func() (*part, func()) {
 			p := newPart(host, func() (*cluster.Session, error) { return c.Reopen(web), nil })
@@ -37,6 +38,7 @@ func TestLifeOfAnOffer(t *testing.T) {
 				running.Wait()
 			}
 		}
+
 		var registry *agents.Registry
 		want := func(step, state string) (s discovery.Server) {
 			t.Helper()
@@ -57,12 +59,14 @@ func TestLifeOfAnOffer(t *testing.T) {
 
 			return s
 		}
+
 		check := func(err error) {
 			t.Helper()
 			if err != nil {
 				t.Fatal(err)
 			}
 		}
+
 		const here = "web1 since 0s away false"
 
 		p, stop := start()

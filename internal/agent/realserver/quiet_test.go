@@ -100,9 +100,11 @@ func TestQuietPorts(t *testing.T) {
 			if means == "nftables" {
 				withoutBPF(t)
 			}
+
 			cfg := newQuietServer(t)
 			w := newWire(t)
 			up1(t, cfg)
+
 			for _, f := range families {
 				for _, row := range []struct {
 					name  string
@@ -121,6 +123,7 @@ func TestQuietPorts(t *testing.T) {
 					check(t, f.name+", "+row.name+": reset", row.reset, w.resets(f, row.to, row.tcp))
 				}
 			}
+
 			s := up1(t, cfg)
 			check(t, "ports", cfg.QuietPorts, s.QuietPorts)
 			check(t, "dropped resets", uint64(4), s.Quieted)

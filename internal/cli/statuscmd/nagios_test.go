@@ -25,7 +25,8 @@ func TestSilentDirectorFailsTheCheck(t *testing.T) {
 
 	ctx, cancel := context.WithDeadline(t.Context(), time.Time{})
 	defer cancel()
-	if m := fetchMachineStatus(ctx); m.check() == nil || !strings.Contains(m.err.Error(), "not answered within 9s") {
+	m := fetchMachineStatus(ctx)
+	if m.check() == nil || !strings.Contains(m.err.Error(), "not answered within 9s") {
 		t.Errorf("the error is %v", m.err)
 	}
 }

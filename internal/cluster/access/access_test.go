@@ -152,15 +152,18 @@ func TestKeysByRole(t *testing.T) {
 			s.allows(want, put(key, 0), del(key, ""))
 		}
 	}
+
 	s.allows(all, put("lock/job/1", 1), del("lock/job/1", ""), put("files/www/origin/1", 1), put("lock/a/b", 1, make([]byte, maxWrite-8)...))
 	s.allows("director database", put("mariadb/g/motion", 0), put("mariadb/g/lease", 1), put("mariadb/g/recent/5", 1), del("mariadb/g/recent/5", ""))
 	s.allows("director", put("other", 0), put("config/report/"+s.ids["server"], 0), put("lock/job/1", 0), put("lock/a/b", 1, make([]byte, maxWrite-7)...))
 
 	offer := "secret/a.key/" + s.ids["proxy"]
 	s.allows("director proxy", append(reads(offer, ""), when(offer, 1, &pb.TxnRequest{}))...)
+
 	for _, r := range [][2]string{{"doc/", "doc0"}, {"probe", ""}, {"a", "config/"}, {"secret0", "\x00"}} {
 		s.allows(all, reads(r[0], r[1])...)
 	}
+
 	for _, r := range [][2]string{{"\x00", "\x00"}, {"doc/", "z"}, {"config/", "config0"}, {offer, "secret0"}} {
 		s.allows("director", reads(r[0], r[1])...)
 	}

@@ -18,6 +18,7 @@ func TestMemberCannotFillEtcd(t *testing.T) {
 		const others = "director database proxy witness"
 		s := newSite(t)
 		begin := time.Now()
+
 		n := 0
 		for ; n < 100; n++ {
 			key := fmt.Sprint("lock/a/", n)
@@ -26,14 +27,18 @@ func TestMemberCannotFillEtcd(t *testing.T) {
 			}
 			s.values[key] = nil
 		}
+
 		if took := time.Since(begin).Round(time.Second); n != 48 || took != 8*time.Second {
 			t.Errorf("it stored %d values in %v, want 48 in 8s", n, took)
 		}
+
 		hurried, cancel := context.WithTimeout(t.Context(), time.Millisecond)
 		defer cancel()
+
 		if err := s.policy.Check(hurried, s.ids["server"], s, put("lock/a/0", 1, make([]byte, 9000)...)); !errors.Is(err, store.ErrUnavailable) {
 			t.Errorf("a write that can't wait: got %v", err)
 		}
+
 		more := []any{put("lock/b/1", 1), &pb.LeaseGrantRequest{ID: 1}}
 		s.allows(all, put("lock/a/0", 1), del("lock/a/0", ""))
 		s.allows(others, more...)

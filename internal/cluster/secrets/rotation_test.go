@@ -21,12 +21,14 @@ func TestRotationSteps(t *testing.T) {
 		d := c.Director()
 		db := add(t, c, "db1", cluster.Database, nil)
 		away := add(t, c, "db2", cluster.Database, map[string]string{name: old, name + ".next": "the user's"})
+
 		want := func(got any, want ...any) {
 			t.Helper()
 			if diff := cmp.Diff(want, got); diff != "" {
 				t.Fatalf("(-want +got):\n%s", diff)
 			}
 		}
+
 		files := func(m machine) []any {
 			synctest.Wait()
 			_, err := Sync(ctx, m.Session, m.dir)
@@ -34,6 +36,7 @@ func TestRotationSteps(t *testing.T) {
 			want([]any{m.file(CheckSecret)}, DatabasePassword(m.file(name), "drover_director")+"\n")
 			return []any{m.file(name), m.file(name + ".next"), m.file(name + ".retiring")}
 		}
+
 		var now Change
 		advance := func() (err error) {
 			must.NoError(t, errors.Join(Advance(ctx, d, name, now.Rotation), Derive(ctx, d, name)))
@@ -41,6 +44,7 @@ func TestRotationSteps(t *testing.T) {
 			now, err = ReadChange(ctx, d, name)
 			return err
 		}
+
 		_, err := Set(ctx, d, name, old)
 		must.NoError(t, err)
 		names, err := Rotatable(ctx, d)

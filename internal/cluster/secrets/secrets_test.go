@@ -62,6 +62,7 @@ func TestAdoptsAndSpreadsByRole(t *testing.T) {
 		key := trust.NewKey()
 		d1 := add(t, c, "d1", cluster.Director, map[string]string{directorKey: key.Text()})
 		rs1 := add(t, c, "rs1", cluster.Database, map[string]string{"mariadb.secret": databaseSecret, "mariadb-check.secret": checkSecret})
+
 		d1.sync("sync.key written, director.key published")
 		rs1.sync("agent.key written, mariadb.secret only here, mariadb-check.secret only here")
 		d1.sync("sync.key same, director.key same, mariadb-check.secret written")
@@ -69,6 +70,7 @@ func TestAdoptsAndSpreadsByRole(t *testing.T) {
 		d2 := add(t, c, "d2", cluster.Director, nil)
 		rs2 := add(t, c, "rs2", cluster.Database, nil)
 		witness := add(t, c, "w", cluster.Witness, nil)
+
 		d2.sync("sync.key written, director.key written, mariadb-check.secret written")
 		c.Cut(rs2.Session, true)
 		rs2.sync("agent.key written, mariadb.secret written, mariadb-check.secret written")
@@ -79,11 +81,13 @@ func TestAdoptsAndSpreadsByRole(t *testing.T) {
 		if _, err := trust.ReadKey(filepath.Join(d2.dir, directorKey), trust.Director); err != nil {
 			t.Error(err)
 		}
+
 		for reader, name := range map[machine]string{rs1: directorKey, rs2: "sync.key", witness: "mariadb.secret"} {
 			if _, err := reader.Stored(prefix + name); !errors.Is(err, cluster.ErrNotReader) {
 				t.Errorf("%s reads %s: %v", reader.Self().Name, name, err)
 			}
 		}
+
 		if got := strings.Join(Exposed(d1.Session, rs1.Self()), " "); got != "agent.key mariadb.secret mariadb-check.secret" {
 			t.Errorf("Exposed = %s", got)
 		}

@@ -24,10 +24,12 @@ import (
 
 func TestEveryCallIsAuthorized(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	ctx := t.Context()
 	var answer atomic.Pointer[error]
 	var seen atomic.Value
+
 	answer.Store(new(error))
 	o := s.options()
 	o.Authorize = func(_ context.Context, cs tls.ConnectionState, data voter.Data, _ any) error {
@@ -37,6 +39,7 @@ func TestEveryCallIsAuthorized(t *testing.T) {
 		}
 		return *answer.Load()
 	}
+
 	s.start(o)
 	c := s.client()
 	version := put(t, c, "a")
@@ -56,6 +59,7 @@ func TestEveryCallIsAuthorized(t *testing.T) {
 	conn, err := grpc.NewClient(o.Address.String(), grpc.WithNoProxy(), grpc.WithTransportCredentials(credentials.NewTLS(s.config)))
 	must.NoError(t, err)
 	defer conn.Close()
+
 	want := func(code codes.Code, method string, requests int) {
 		stream, err := conn.NewStream(ctx, &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}, method)
 		must.NoError(t, err)
@@ -71,16 +75,19 @@ func TestEveryCallIsAuthorized(t *testing.T) {
 			t.Errorf("%s: got %v, want %v", method, err, code)
 		}
 	}
+
 	want(codes.PermissionDenied, pb.Lease_LeaseKeepAlive_FullMethodName, 2)
 	answer.Store(&store.ErrUnavailable)
 	want(codes.Unavailable, pb.KV_Txn_FullMethodName, 1)
 	answer.Store(new(errors.New("no")))
+
 	services := pb.File_rpc_proto.Services()
 	for i := range services.Len() {
 		for j, methods := 0, services.Get(i).Methods(); j < methods.Len(); j++ {
 			want(codes.PermissionDenied, fmt.Sprint("/", string(services.Get(i).FullName()), "/", string(methods.Get(j).Name())), 1)
 		}
 	}
+
 	if _, err := c.Get(ctx, "a"); !strings.HasSuffix(fmt.Sprint(err), "etcd refuses: no") {
 		t.Errorf("the client reports %v", err)
 	}

@@ -20,13 +20,16 @@ import (
 func TestSlowDamagedDataIsAnError(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newSite(t)
 	o := s.options()
 	s.start(o).Close()
+
 	file := filepath.Join(o.Folder, "member", "snap", "db")
 	metaPages := 2 * os.Getpagesize()
 	good, err := os.ReadFile(file)
 	must.NoError(t, err)
+
 	for name, data := range map[string][]byte{
 		"zeroed pages": slices.Concat(good[:metaPages], make([]byte, len(good)-metaPages)),
 		"cut short":    good[:metaPages],
@@ -45,6 +48,7 @@ func TestSlowDamagedDataIsAnError(t *testing.T) {
 			t.Errorf("%s: Restore returned %v, want %v", name, err, voter.ErrDamaged)
 		}
 	}
+
 	must.NoError(t, os.WriteFile(file, good, 0o600))
 	o.Listener = s.options().Listener
 	s.start(o).Close()
@@ -52,6 +56,7 @@ func TestSlowDamagedDataIsAnError(t *testing.T) {
 	log, err := os.OpenFile(filepath.Join(o.Folder, "member", "wal", "0000000000000000-0000000000000000.wal"), os.O_RDWR, 0)
 	must.NoError(t, err)
 	defer log.Close()
+
 	head := make([]byte, 4096)
 	_, err = log.ReadAt(head, 0)
 	must.NoError(t, err)

@@ -71,10 +71,12 @@ func TestStoreOverEtcd(t *testing.T) {
 
 func TestRestore(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	v := s.start(s.options())
 	c := s.client()
 	put(t, c, "saved")
+
 	var snapshot bytes.Buffer
 	must.NoError(t, c.Snapshot(t.Context(), &snapshot))
 	newest := put(t, c, "later")
@@ -86,12 +88,14 @@ func TestRestore(t *testing.T) {
 	if err := voter.Restore(file, o); err == nil || voter.HasData(o.Folder) {
 		t.Fatalf("a truncated snapshot: got %v, want an error and no data", err)
 	}
+
 	must.NoError(t, os.WriteFile(file, snapshot.Bytes(), 0o600))
 	must.NoError(t, voter.Restore(file, o))
 	s.start(o)
 	if version := put(t, c, "new"); version <= newest+1 {
 		t.Errorf("version %d after the restore, want it far above %d", version, newest)
 	}
+
 	state, err := c.List(t.Context(), "")
 	if err != nil || !has("saved")(state) || has("later")(state) {
 		t.Errorf("restored %+v, %v", state, err)
@@ -141,6 +145,7 @@ func TestSlowFollowerExpiresNoLease(t *testing.T) {
 func TestSlowVotersDie(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	s := newSite(t)
 	first := s.start(s.options())
 	c := s.client()
@@ -150,6 +155,7 @@ func TestSlowVotersDie(t *testing.T) {
 	lease, err := c.Grant(t.Context(), 30*time.Second)
 	must.NoError(t, err)
 	defer lease.Detach()
+
 	held, err := store.Hold(t.Context(), c, lease, "job", store.HoldOptions{})
 	must.NoError(t, err)
 
@@ -159,9 +165,11 @@ func TestSlowVotersDie(t *testing.T) {
 		}
 		return errors.New("the first voter still leads")
 	})
+
 	first.Close()
 	put(t, c, "two left")
 	await("a key that two voters took", has("two left"))
+
 	select {
 	case <-held.Lost():
 		t.Fatal("a lock was lost with one voter of three")
@@ -172,6 +180,7 @@ func TestSlowVotersDie(t *testing.T) {
 	if _, err := c.Get(t.Context(), "two left"); !errors.Is(err, store.ErrUnavailable) {
 		t.Fatalf("a read without a quorum returned %v", err)
 	}
+
 	await("the lost quorum", func(s store.State) bool { return s.Err != nil })
 
 	third.Close()

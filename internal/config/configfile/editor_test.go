@@ -88,6 +88,7 @@ func refusedWith(t *testing.T, status int, err error) {
 
 func TestApply(t *testing.T) {
 	t.Parallel()
+
 	e := newEditor(t, goodConfig)
 	ctx := t.Context()
 	target := e.Loader.File + ".real"
@@ -96,6 +97,7 @@ func TestApply(t *testing.T) {
 	refusedWith(t, 422, second(e.Apply(ctx, alice, changed+"nonsense\n", 1, 0)))
 	refusedWith(t, 422, second(e.Apply(ctx, alice, "", 1, 0)))
 	refusedWith(t, 400, second(e.Apply(ctx, alice, changed+"# passwd ***1.1***", 1, 0)))
+
 	reload := e.Reload
 	e.Reload = func(context.Context, control.Caller) error { return control.Conflict("no") }
 	refusedWith(t, 409, second(e.Apply(ctx, alice, changed, 1, time.Hour)))
@@ -105,10 +107,12 @@ func TestApply(t *testing.T) {
 	must.NoError(t, second(e.Apply(ctx, alice, changed, 1, 0)))
 	must.NoError(t, second(e.Apply(ctx, alice, changed, 2, 0)))
 	holds(t, e, changed, "found, applied")
+
 	info, err := os.Stat(target)
 	if err != nil || info.Mode() != 0o640 || info.Size() != int64(len(changed)) {
 		t.Errorf("the file behind the link: %v, %v", info, err)
 	}
+
 	put(t, target, goodConfig+"# by hand\n")
 	refusedWith(t, 409, second(e.Apply(ctx, alice, goodConfig, 2, 0)))
 }

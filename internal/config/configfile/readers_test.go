@@ -12,8 +12,10 @@ import (
 
 func TestOtherReadersFollowTheFile(t *testing.T) {
 	t.Parallel()
+
 	e := newEditor(t, goodConfig)
 	ctx := t.Context()
+
 	var running, refuses string
 	e.ReloadOthers = func(context.Context, control.Caller) error {
 		text, err := os.ReadFile(e.Loader.File)
@@ -23,12 +25,14 @@ func TestOtherReadersFollowTheFile(t *testing.T) {
 		running = string(text)
 		return err
 	}
+
 	both := func(when, want string) {
 		t.Helper()
 		if running != want || e.Loader.inForce() != want {
 			t.Errorf("%s: the other reader runs %q, and the director %q", when, running, e.Loader.inForce())
 		}
 	}
+
 	refuses = changed
 	refusedWith(t, 409, second(e.Apply(ctx, alice, changed, 1, 0)))
 	both("the other reader refuses", goodConfig)

@@ -22,6 +22,7 @@ func TestFailedServersComeLast(t *testing.T) {
 	server := serverWithAnn(t)
 	var log, metrics strings.Builder
 	d := Open(write(t, server.Settings("server "+server.StartTLS)), slog.New(slog.NewTextHandler(&log, nil)))
+
 	var binds atomic.Int32
 	server.Hook(directorytest.Searcher, func() uint16 {
 		if binds.Add(1) == 1 {
@@ -29,10 +30,12 @@ func TestFailedServersComeLast(t *testing.T) {
 		}
 		return 0
 	})
+
 	for range 2 {
 		_, err := d.Find(t.Context(), "ann")
 		must.NoError(t, err)
 	}
+
 	want := Status{Servers: []Server{{URL: server.LDAPS, Error: "bind as cn=search: Busy (51)"}, {URL: server.StartTLS, Up: true}}}
 	equal(t, "status", want, d.Status())
 	d.Status().WriteMetrics(&metrics)

@@ -89,7 +89,8 @@ func TestWithoutResets(t *testing.T) {
 	}
 
 	want := maps.Clone(desired)
-	want[live], want[asked] = pins.AvoidsReset, pins.AvoidsReset
+	want[live] = pins.AvoidsReset
+	want[asked] = pins.AvoidsReset
 	if diff := cmp.Diff(want, desired.WithoutResets(devices)); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
@@ -126,9 +127,11 @@ func TestBondAwaitsItsPorts(t *testing.T) {
 }
 
 func TestLimited(t *testing.T) {
-	attached, desired := Hooks{}, Hooks{2: pins.VirtualDevice, 3: pins.VirtualDevice, 4: pins.VirtualDevice}
+	attached := Hooks{}
+	desired := Hooks{2: pins.VirtualDevice, 3: pins.VirtualDevice, 4: pins.VirtualDevice}
 	for n := range MaxInterfaces - 1 {
-		attached[10+n], desired[10+n] = pins.VirtualDevice, pins.VirtualDevice
+		attached[10+n] = pins.VirtualDevice
+		desired[10+n] = pins.VirtualDevice
 	}
 
 	got, excess := desired.limited(attached)

@@ -18,27 +18,33 @@ import (
 
 func settings(t *testing.T) string {
 	t.Helper()
+
 	var values []string
 	for _, name := range Sysctls {
 		value, err := sysctl.Get(name)
 		must.NoError(t, err)
 		values = append(values, value)
 	}
+
 	return strings.Join(values, " ")
 }
 
 func TestForwarding(t *testing.T) {
 	need.Root(t)
+
 	for _, before := range []string{"0 0 0 0", "1 0 0 0", "0 1 1 0", "1 1 1 1", "0 2 0 1"} {
 		// A thread of its own: the settings are those of a namespace.
 		t.Run("before "+before, func(t *testing.T) {
 			t.Setenv("DROVER_RUN", t.TempDir())
 			links.Enter(t)
+
 			for i, value := range strings.Fields(before) {
 				must.NoError(t, writeSettings(map[string]string{Sysctls[i]: value}))
 			}
+
 			f, err := pins.Own(pins.Director)
 			must.NoError(t, err)
+
 			for range 2 { // the second time must not take our own values for the earlier ones
 				warnings, err := Configure(f)
 				if err != nil || len(warnings) != 0 {
@@ -48,12 +54,14 @@ func TestForwarding(t *testing.T) {
 					t.Errorf("enabled: %s", got)
 				}
 			}
+
 			for range 2 { // the second time has nothing to do
 				must.NoError(t, Restore(f))
 				if got := settings(t); got != before {
 					t.Errorf("restored: %s, want %s", got, before)
 				}
 			}
+
 			if _, err := os.Stat(f.StatePath()); err == nil {
 				t.Error("the state file is left behind")
 			}
@@ -65,6 +73,7 @@ func TestForwarding(t *testing.T) {
 // that answers has to get it back, a silent one a warning.
 func TestAdvertisedDefaultRouteSurvives(t *testing.T) {
 	need.Root(t)
+
 	for _, answers := range []bool{true, false} {
 		name := map[bool]string{true: "router answers", false: "router is silent"}[answers]
 		t.Run(name, func(t *testing.T) {
@@ -72,22 +81,27 @@ func TestAdvertisedDefaultRouteSurvives(t *testing.T) {
 			links.Enter(t)
 			in := links.Other(t)
 			links.AddVethTo(t, "v0", "v1", in)
+
 			var router advertiser
 			in(func() { router = newAdvertiser(t, "v1") })
 			must.Eventually(t, "a link-local address", func() bool { return links.HasLinkLocal(t, "v0") })
+
 			must.Eventually(t, "the default route", func() bool {
 				router.advertise()
 				have, err := advertisedDefaults()
 				must.NoError(t, err)
 				return len(have) == 1
 			})
+
 			if answers {
 				router.answer(t)
 			}
+
 			f, err := pins.Own(pins.Director)
 			must.NoError(t, err)
 			warnings, err := Configure(f)
 			must.NoError(t, err)
+
 			have, err := advertisedDefaults()
 			must.NoError(t, err)
 			if answers && (len(have) != 1 || len(warnings) != 0) {
@@ -107,17 +121,21 @@ type advertiser struct {
 
 func newAdvertiser(t *testing.T, name string) advertiser {
 	t.Helper()
+
 	must.Eventually(t, "the router's link-local address", func() bool { return links.HasLinkLocal(t, name) })
 	fd, err := unix.Socket(unix.AF_INET6, unix.SOCK_RAW|unix.SOCK_CLOEXEC, unix.IPPROTO_ICMPV6)
 	must.NoError(t, err)
 	t.Cleanup(func() { unix.Close(fd) })
+
 	must.NoError(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_MULTICAST_HOPS, 255))
 	must.NoError(t, unix.SetsockoptTimeval(fd, unix.SOL_SOCKET, unix.SO_RCVTIMEO, &unix.Timeval{Usec: 50_000}))
 	must.NoError(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVHOPLIMIT, 1))
 	must.NoError(t, unix.SetsockoptInt(fd, unix.IPPROTO_IPV6, unix.IPV6_RECVPKTINFO, 1))
+
 	index := links.Device(t, name).Attrs().Index
 	group := unix.IPv6Mreq{Multiaddr: netip.MustParseAddr("ff02::2").As16(), Interface: uint32(index)}
 	must.NoError(t, unix.SetsockoptIPv6Mreq(fd, unix.IPPROTO_IPV6, unix.IPV6_ADD_MEMBERSHIP, &group))
+
 	return advertiser{fd, index}
 }
 
@@ -130,16 +148,20 @@ func (a advertiser) advertise() {
 
 // answer answers solicitations until the test ends.
 func (a advertiser) answer(t *testing.T) {
-	stop, stopped := make(chan struct{}), make(chan struct{})
+	stop := make(chan struct{})
+	stopped := make(chan struct{})
 	go func() {
 		defer close(stopped)
-		buffer, ancillary := make([]byte, 1500), make([]byte, 256)
+
+		buffer := make([]byte, 1500)
+		ancillary := make([]byte, 256)
 		for {
 			select {
 			case <-stop:
 				return
 			default:
 			}
+
 			n, control, _, _, err := unix.Recvmsg(a.fd, buffer, ancillary, 0)
 			if err == nil && n >= 8 && buffer[0] == routerSolicitation && validSolicitation(ancillary[:control]) {
 				a.advertise()
@@ -156,7 +178,9 @@ func validSolicitation(ancillary []byte) bool {
 	if err != nil {
 		return false
 	}
-	hopLimit, destination := uint32(0), netip.Addr{}
+
+	hopLimit := uint32(0)
+	destination := netip.Addr{}
 	for _, message := range messages {
 		switch {
 		case message.Header.Type == unix.IPV6_HOPLIMIT && len(message.Data) >= 4:
@@ -165,5 +189,6 @@ func validSolicitation(ancillary []byte) bool {
 			destination = netip.AddrFrom16([16]byte(message.Data))
 		}
 	}
+
 	return hopLimit == 255 && destination == netip.MustParseAddr("ff02::2")
 }

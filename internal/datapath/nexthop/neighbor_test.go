@@ -28,15 +28,18 @@ const nudValid = unix.NUD_PERMANENT | unix.NUD_NOARP | unix.NUD_REACHABLE | unix
 // the server.
 func segment(t *testing.T) (in func(func())) {
 	t.Helper()
+
 	links.Enter(t)
 	in = links.Other(t)
 	links.AddVethTo(t, "v0", "v1", in)
 	links.AddAddress(t, "v0", "192.0.2.1/24")
 	links.AddAddress(t, "v0", "2001:db8::1/64")
+
 	in(func() {
 		links.AddAddress(t, "v1", "192.0.2.2/24")
 		links.AddAddress(t, "v1", "2001:db8::2/64")
 	})
+
 	links.AddRoute(t, "198.51.100.0/24", "192.0.2.2")
 	links.AddRoute(t, "2001:db8:9::/64", "2001:db8::2")
 	return in
@@ -68,6 +71,7 @@ func TestNextHop(t *testing.T) {
 			t.Errorf("next hop to %s: %v, want %s on %d", addr, got, want, index)
 		}
 	}
+
 	if hop, err := freshRoutes(t).nextHopTo(netip.MustParseAddr("192.0.2.1")); hop != nil || err != nil {
 		t.Errorf("next hop to this host: %v, %v", hop, err)
 	}
@@ -79,22 +83,28 @@ func TestNextHop(t *testing.T) {
 // With no traffic and no process the kernel resolves the next hop.
 func TestKeepNeighborResolves(t *testing.T) {
 	segment(t)
+
 	// Before that the kernel sends no neighbour solicitations.
 	must.Eventually(t, "a link-local address", func() bool { return links.HasLinkLocal(t, "v0") })
+
 	for _, server := range []netip.Addr{serverV4, serverV6} {
 		must.NoError(t, freshRoutes(t).keepNeighbor(server))
 		must.Within(t, 4*time.Second, server.String()+" is reachable", func() bool {
 			entry := entryOf(t, server)
 			return entry != nil && entry.state&unix.NUD_REACHABLE != 0
 		})
+
 		must.NoError(t, freshRoutes(t).keepNeighbor(server)) // again
-		if entry := entryOf(t, server); !entry.managed() || !entry.exemptFromGC() || entry.state&unix.NUD_REACHABLE == 0 {
+		entry := entryOf(t, server)
+		if !entry.managed() || !entry.exemptFromGC() || entry.state&unix.NUD_REACHABLE == 0 {
 			t.Errorf("%s after the second time: %+v", server, entry)
 		}
+
 		must.NoError(t, freshRoutes(t).forgetNeighbor(server, nil))
 		if entry := entryOf(t, server); entry == nil || entry.managed() || entry.exemptFromGC() || entry.state&nudValid == 0 {
 			t.Errorf("%s forgotten: %+v, want it known, and no longer managed", server, entry)
 		}
+
 		must.NoError(t, freshRoutes(t).keepNeighbor(server)) // of a known entry
 		if entry := entryOf(t, server); !entry.managed() || entry.state&nudValid == 0 {
 			t.Errorf("%s kept again: %+v", server, entry)
@@ -107,9 +117,11 @@ func TestKeepNeighborWaitsForServer(t *testing.T) {
 	in := segment(t)
 	in(func() { must.NoError(t, netlink.LinkSetDown(links.Device(t, "v1"))) })
 	in(func() { must.NoError(t, netlink.LinkSetUp(links.Device(t, "v1"))) }) // v0 has lost the carrier for a moment
+
 	late := netip.MustParseAddr("192.0.2.77")
 	must.NoError(t, freshRoutes(t).keepNeighbor(late))
 	in(func() { links.AddAddress(t, "v1", "192.0.2.77/24") })
+
 	must.Eventually(t, "the late server is reachable", func() bool {
 		entry := entryOf(t, late)
 		return entry != nil && entry.state&unix.NUD_REACHABLE != 0
@@ -124,7 +136,9 @@ func TestPermanentNeighborIsLeftAlone(t *testing.T) {
 	}))
 	must.NoError(t, freshRoutes(t).keepNeighbor(serverV4))
 	must.NoError(t, freshRoutes(t).forgetNeighbor(serverV4, nil))
-	if entry := entryOf(t, serverV4); entry == nil || entry.state != unix.NUD_PERMANENT || entry.managed() || entry.protocol != 0 {
+
+	entry := entryOf(t, serverV4)
+	if entry == nil || entry.state != unix.NUD_PERMANENT || entry.managed() || entry.protocol != 0 {
 		t.Errorf("entry %+v, want a permanent one, untouched", entry)
 	}
 }
@@ -136,11 +150,13 @@ func TestForgetOnlyOurs(t *testing.T) {
 		LinkIndex: links.Device(t, "v0").Attrs().Index, IP: serverV4.AsSlice(), State: netlink.NUD_NONE,
 		Flags: netlink.NTF_USE, FlagsExt: netlink.NTF_EXT_MANAGED,
 	}))
+
 	must.NoError(t, freshRoutes(t).keepNeighbor(serverV4))
 	must.NoError(t, freshRoutes(t).forgetNeighbor(serverV4, nil))
 	if entry := entryOf(t, serverV4); entry == nil || !entry.managed() {
 		t.Errorf("entry %+v, want it managed", entry)
 	}
+
 	must.NoError(t, freshRoutes(t).forgetNeighbor(serverV6, nil)) // has none
 }
 
@@ -152,6 +168,7 @@ func TestSharedGateway(t *testing.T) {
 	if entry := entryOf(t, serverV4); entry == nil || !entry.managed() {
 		t.Errorf("the gateway %+v, want it managed for the other server", entry)
 	}
+
 	must.NoError(t, freshRoutes(t).forgetNeighbor(remoteV4b, freshRoutes(t).nextHops(remoteV6)))
 	if entry := entryOf(t, serverV4); entry == nil || entry.managed() {
 		t.Errorf("the gateway %+v, want it no longer managed", entry)
@@ -167,11 +184,13 @@ func TestParseNeighborRefusesShort(t *testing.T) {
 func TestLocalAddresses(t *testing.T) {
 	segment(t)
 	links.AddAddress(t, "lo", "203.0.113.80/32")
+
 	for _, want := range []string{"127.0.0.1", "::1", "192.0.2.1", "2001:db8::1", "203.0.113.80"} {
 		addr := netip.MustParseAddr(want)
 		// An IPv6 address is in the kernel's local routes a moment after it was added.
 		must.Eventually(t, want+" is not owned by the host", func() bool { return freshRoutes(t).isLocal(addr) })
 	}
+
 	for _, addr := range []netip.Addr{serverV4, serverV6, remoteV4, netip.MustParseAddr("203.0.113.81")} {
 		if freshRoutes(t).isLocal(addr) {
 			t.Errorf("%s is taken for one of ours", addr)

@@ -98,10 +98,12 @@ func TestCollectDead(t *testing.T) {
 	live := foreignFolder(t, pass, true)
 	var attached Folder // in a namespace that neither a thread nor a mount holds
 	links.Other(t)(func() { attached = attachedFolder(t, pass) })
+
 	dead := foreignFolder(t, pass, false)
 	busy := foreignFolder(t, pass, false)
 	half := Folder{cookie: ^uint64(0)} // a load that died before it pinned a link
 	must.NoError(t, half.create())
+
 	unlock, err := busy.Lock()
 	must.NoError(t, err)
 	defer unlock()
@@ -111,10 +113,12 @@ func TestCollectDead(t *testing.T) {
 		return dead.unattached() && busy.unattached()
 	})
 	must.NoError(t, CollectDead(Director))
+
 	got := map[string]bool{
 		"own": exists(t, own), "attached": exists(t, attached),
 		"live": exists(t, live), "dead": exists(t, dead), "busy": exists(t, busy), "half-made": exists(t, half),
 	}
+
 	want := map[string]bool{"own": true, "attached": true, "live": true, "dead": false, "busy": true, "half-made": false}
 	for name := range want {
 		if got[name] != want[name] {

@@ -68,12 +68,14 @@ func TestOpenMount(t *testing.T) {
 		must.NoError(t, unix.Mount("bpf", Root(), "bpf", 0, ""))
 		f, err := Own(Director)
 		must.NoError(t, err)
+
 		link := filepath.Join(Root(), "realserver_1")
 		for _, words := range [][]string{{"mkdir", f.Path()}, {"ln", "-s", RunFolder(), link}} {
 			if out, err := asNobody(words...).CombinedOutput(); err != nil {
 				t.Fatalf("the mount is not open: %v: %s", err, out)
 			}
 		}
+
 		holdAsNobody(t, f.Path())
 
 		missing := filepath.Join(t.TempDir(), "mnt") // so that this mount namespace is the one to use
@@ -89,12 +91,14 @@ func TestOpenMount(t *testing.T) {
 				t.Errorf("error %v, want one line with %q", err, path+" "+want)
 			}
 		}
+
 		if all, err := folders(Director); err != nil || len(all) != 0 {
 			t.Errorf("folders %v, %v: want none of somebody else's", all, err)
 		}
 		if out, err := asNobody("mkdir", filepath.Join(Root(), "2")).CombinedOutput(); err == nil {
 			t.Errorf("another user can still make folders %s", out)
 		}
+
 		must.NoError(t, os.Remove(f.Path()))
 		return inMounts(missing, func() error {
 			unlock, err := f.createLocked()

@@ -53,8 +53,10 @@ func TestResetIsAwaited(t *testing.T) {
 				port := r.card("eth0", "ixgbe")
 				unplugged := r.card("eth1", "ixgbe")
 				bond := r.master("bond0", &netlink.Bond{}, port, unplugged)
+
 				port.Slave = &netlink.BondSlave{AdActorOperPortState: lacpDistributing}
 				unplugged.RawFlags = 0
+
 				want := []string{"attaching XDP to bond0 may reset its link for some seconds", "changed"}
 				if row.noCarrier {
 					port.RawFlags = 0
@@ -68,6 +70,7 @@ func TestResetIsAwaited(t *testing.T) {
 					}
 					return portAfter(time.Since(begin), row.running, row.bonded, row.distributing), nil
 				}
+
 				must.NoError(t, d.withReset(bond.Index, "attaching XDP to", func() error {
 					*said = append(*said, "changed")
 					return nil

@@ -31,7 +31,7 @@ func (t *table) PrepareAccessRules(rules []lvs.AccessRule) (func() error, error)
 	return func() error {
 		if t.locked {
 			t.rules = rules
-			t.writes = t.writes + 1
+			t.writes++
 		}
 		return nil
 	}, t.writeErr

@@ -69,7 +69,7 @@ func (s *scene) State() (state bgp.State) {
 func (s *scene) Close(bool) {
 	s.with(func() {
 		s.sent = nil
-		s.closed = s.closed + 1
+		s.closed++
 	})
 }
 

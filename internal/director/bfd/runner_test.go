@@ -153,6 +153,7 @@ func TestRunners(t *testing.T) {
 		a, stopA := s.host(west)
 		b, stopB := s.host(east)
 		at := func(seconds int) { time.Sleep(time.Until(s.begin.Add(time.Duration(seconds) * time.Second))) }
+
 		expect := func(what string, want ...string) {
 			t.Helper()
 
@@ -175,6 +176,7 @@ func TestRunners(t *testing.T) {
 
 			s.events = nil
 		}
+
 		a.Set([]Session{to(east, "a")})
 		b.Set([]Session{to(west, "b")})
 		at(2)
@@ -183,6 +185,7 @@ func TestRunners(t *testing.T) {
 		s.mu.Lock()
 		s.cut = true
 		s.mu.Unlock()
+
 		time.Sleep(190 * time.Millisecond)
 		expect("cut for less than the detection time")
 		time.Sleep(111 * time.Millisecond)
@@ -191,6 +194,7 @@ func TestRunners(t *testing.T) {
 		s.mu.Lock()
 		s.cut = false
 		s.mu.Unlock()
+
 		at(5)
 		expect("together again", "a Up (none)", "b Up (none)")
 
@@ -200,6 +204,7 @@ func TestRunners(t *testing.T) {
 		a.Set([]Session{slower})
 		at(10)
 		expect("slower after a reload, without a fall")
+
 		got := b.Status()[0]
 		if got.Interval != 500*time.Millisecond || got.Detection != 1500*time.Millisecond || !got.Reached {
 			t.Errorf("the neighbour goes on with %v, detection %v", got.Interval, got.Detection)
@@ -208,12 +213,15 @@ func TestRunners(t *testing.T) {
 		s.mu.Lock()
 		s.hops = 1
 		s.mu.Unlock()
+
 		at(12)
 		expect("from farther away than it may be", "a Down (no packet in time)", "a packet from 192.0.2.2 refused: TTL 254, expected 255 at least: it came over too many hops, or is forged",
 			"b Down (no packet in time)", "b packet from 192.0.2.1 refused: TTL 254, expected 255 at least: it came over too many hops, or is forged")
+
 		s.mu.Lock()
 		s.hops = 0
 		s.mu.Unlock()
+
 		at(16)
 		expect("as near as before", "a Up (none)", "b Up (none)")
 		b.Set(nil)

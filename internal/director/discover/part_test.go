@@ -195,6 +195,7 @@ func TestStoreDecidesNothing(t *testing.T) {
 		idle := c.Add("idle", cluster.Server)
 		witness := c.Add("witness", cluster.Witness)
 		offer(t, witness, 1, "web")
+
 		wanted := []byte(`{"serial":9,"names":{"web":"2000-01-01T00:00:00Z"}}`)
 		commit(t, c, store.Txn{Delete: []string{key(webs[0])}, Put: map[string][]byte{
 			old.Key:            old.Data,
@@ -202,6 +203,7 @@ func TestStoreDecidesNothing(t *testing.T) {
 			key(webs[1]):       webs[2].Sign(key(webs[1]), []byte(`{"serial":9}`)),
 			agents.Key("m-no"): wanted,
 		}})
+
 		d.want("2 3", "")
 		d.stop()
 		start(t, d.session, d.folder).want("2 3", "")

@@ -98,6 +98,7 @@ func TestRemovedLocalAddressStaysWhileNeeded(t *testing.T) {
 			own := []announce.OwnAddress{{Prefix: netip.MustParsePrefix("198.51.100.1/24"), Device: "eth1"}}
 			m.set(c, []announce.Resources{{Name: staticName, Static: true, Addresses: placeLocal(c, own)[staticName]}})
 		}
+
 		busy := netip.MustParseAddr("198.51.100.200")
 		idle := netip.MustParseAddr("198.51.100.201")
 		fresh := netip.MustParseAddr("198.51.100.202")

@@ -27,6 +27,7 @@ func TestEventsOfAnotherDirector(t *testing.T) {
 		other.host.Events = func(_ context.Context, after uint64, _ bool) ([]status.Event, error) {
 			return journal[min(int(after), len(journal)):], nil
 		}
+
 		d := &peer{}
 		happen := func(kinds ...status.Kind) {
 			for _, kind := range kinds {
@@ -40,6 +41,7 @@ func TestEventsOfAnotherDirector(t *testing.T) {
 
 			d.takeNews(n, time.Now(), "lvs1")
 		}
+
 		happen(status.KindVRRP, status.KindCheck)
 		happen()
 		happen(status.KindServer)
@@ -51,9 +53,11 @@ func TestEventsOfAnotherDirector(t *testing.T) {
 		for _, e := range d.events {
 			got = append(got, fmt.Sprintf("%s %s %v ago", e.Director, e.Kind, time.Since(e.Time)))
 		}
+
 		if diff := cmp.Diff([]string{"lvs2 vrrp 0s ago", "lvs2 server 0s ago", "lvs2 bfd 0s ago"}, got); diff != "" {
 			t.Errorf("(-want +got):\n%s", diff)
 		}
+
 		happen(slices.Repeat([]status.Kind{status.KindServer}, 1000)...)
 		if len(d.events) != keptEvents {
 			t.Errorf("%d events are kept, want %d", len(d.events), keptEvents)

@@ -53,8 +53,10 @@ func TestWorkerFollowsDirector(t *testing.T) {
 		r, _, err := (&dns.Client{Net: network, Timeout: time.Minute}).Exchange(new(dns.Msg).SetQuestion("shop.example.com.", dns.TypeA), at.String())
 		return fmt.Sprint(r, err)
 	}
+
 	r := &run{part: New(daemon.DirectorHost{})}
 	defer r.close()
+
 	set := func(c *config.Config) { expect(t, r.update(t.Context(), c, time.Now()), "<nil>") }
 	set(&config.Config{})
 	expect(t, r.server == nil, "true")
@@ -75,11 +77,13 @@ func TestWorkerFollowsDirector(t *testing.T) {
 
 	set(twoSites("192.0.2.3"))
 	expect(t, ask("tcp"), "refused")
+
 	var queries [2]uint64
 	for outcome := range answer.Outcomes {
 		queries[byUDP] += r.part.counts[byUDP][outcome].Load()
 		queries[byTCP] += r.part.counts[byTCP][outcome].Load()
 	}
+
 	expect(t, queries, "[3 1]")
 	worker := r.server.worker
 	set(&config.Config{})

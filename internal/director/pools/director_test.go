@@ -76,6 +76,7 @@ func TestReload(t *testing.T) {
 		if err := s.daemon.Reload(t.Context(), status.Cause{}); err == nil {
 			t.Error("a bad file was taken")
 		}
+
 		s.wantsEvents("refused", "The new configuration is refused, the old one stays in force")
 		s.refuse = nil
 
@@ -85,11 +86,13 @@ func TestReload(t *testing.T) {
 		if err := s.daemon.Reload(t.Context(), status.Cause{}); err != nil {
 			t.Error(err)
 		}
+
 		s.wants("after the reload", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.13:80=1")
 		want := []string{"delete TCP 192.0.2.2:80", "add TCP 192.0.2.1:80 198.51.100.13:80"}
 		if diff := cmp.Diff(want, s.table.log); diff != "" {
 			t.Errorf("changes (-want +got):\n%s", diff)
 		}
+
 		s.wantsEvents("after the reload", "Removing service [198.51.100.11]:tcp:80 from VS [192.0.2.2]:tcp:80",
 			"Removing Virtual Server [192.0.2.2]:tcp:80", "The configuration is in force: 1 virtual server, 0 new, 1 gone")
 		s.report("198.51.100.12", true)

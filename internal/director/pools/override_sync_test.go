@@ -92,12 +92,15 @@ func TestTwoOperators(t *testing.T) {
 					a.wants(when+": here", want)
 					b.wants(when+": there", want)
 				}
+
 				a.say(out)
 				both("disabled here", taken)
+
 				s, err := b.daemon.Snapshot(t.Context())
 				if err != nil || s.VirtualServers[0].Servers[0].Override.Director != "lvs1" {
 					t.Errorf("the override comes from %+v, %v", s.VirtualServers[0].Servers[0].Override, err)
 				}
+
 				b.say(status.Override{})
 				both("enabled there", free)
 				a.say(out)

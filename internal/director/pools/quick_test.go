@@ -71,13 +71,16 @@ func TestQuickProbeRemoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newProbedScene(t, func(*config.RealServer) {}, 11, 12)
 		defer s.end()
+
 		s.suspect(11, checker.Accepted)
 		s.wants("a report alone", probedPool+" 198.51.100.11:80=1 198.51.100.12:80=1")
 		s.reported = nil
 		s.suspect(12, checker.Refused)
 		s.wants("refused", probedPool+" 198.51.100.11:80=1 198.51.100.12:80=0")
+
 		var snapshot status.Snapshot
 		s.director.Status().(status.Section)(&snapshot)
+
 		const why = "quick probe: it is refused"
 		rs := snapshot.VirtualServers[0].Servers[1]
 		if rs.Alive || rs.Standby || rs.Reason != why || !rs.Since.Equal(time.Now()) {
@@ -86,6 +89,7 @@ func TestQuickProbeRemoves(t *testing.T) {
 		if len(s.reported) != 1 || s.reported[0].Reason != why || s.reported[0].Standby {
 			t.Errorf("events %+v, want one for %q", s.reported, why)
 		}
+
 		s.wantsEvents("refused", "Removing service [198.51.100.12]:tcp:80 from VS [192.0.2.1]:tcp:80")
 		s.director.Set(s.config)
 		s.sleep(time.Minute)
@@ -93,6 +97,7 @@ func TestQuickProbeRemoves(t *testing.T) {
 		s.suspect(12, checker.Accepted)
 		s.sleep(time.Second)
 		s.wantsEvents("it listens again", "Adding service [198.51.100.12]:tcp:80 to VS [192.0.2.1]:tcp:80")
+
 		back := time.Now()
 		s.sleep(time.Minute)
 		s.director.Set(s.config)
@@ -106,6 +111,7 @@ func TestQuickProbeRemoves(t *testing.T) {
 		s.sleep(time.Second)
 		s.suspect(11, checker.Silent)
 		s.wants("both are silent", probedPool+" 198.51.100.11:80=1 198.51.100.12:80=0")
+
 		vs := s.config.VirtualServers[0]
 		vs.Template.Flags = 0
 		s.director.Set(&config.Config{VirtualServers: []config.VirtualServer{vs}})

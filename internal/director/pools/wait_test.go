@@ -54,6 +54,7 @@ func TestWaitForPrimary(t *testing.T) {
 		s := newScene(t, databases(checker.Role{Writer: true}))
 		s.run()
 		defer s.end()
+
 		s.wantsWait("before the first check", "00", true)
 		s.report("100.11", true)
 		s.wantsWait("with a primary", "10", false)

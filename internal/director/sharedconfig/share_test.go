@@ -132,14 +132,17 @@ func TestAVoterReadsNoSecretAndCannotAnswerForADirector(t *testing.T) {
 		ctx := t.Context()
 		refusedWith(t, cluster.ErrNotReader.Error(), second(web.Read(ctx, documentName)))
 		must.NoError(t, second(a.apply(alice, "rr", "wlc", 0)))
+
 		key := reportPrefix + b.session.Self().ID
 		old, err := web.Store().Get(ctx, key)
 		must.NoError(t, err)
+
 		_, data, err := web.Verify(key, old.Data)
 		must.NoError(t, err)
 		if bytes.Contains(data, []byte(inForce)) {
 			t.Errorf("the report is readable: %s", data)
 		}
+
 		put := func(data []byte) {
 			must.NoError(t, second(web.Store().Commit(ctx, store.Txn{Put: map[string][]byte{key: data}})))
 		}

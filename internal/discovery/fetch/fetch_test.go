@@ -20,6 +20,7 @@ import (
 func TestClient(t *testing.T) {
 	other := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("another server got a request") }))
 	defer other.Close()
+
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/away":
@@ -32,6 +33,7 @@ func TestClient(t *testing.T) {
 			fmt.Fprint(w, r.Proto, " ", len(r.TLS.PeerCertificates), " ", r.Header.Get("Authorization"))
 		}
 	}))
+
 	server.EnableHTTP2 = true
 	server.TLS = &tls.Config{ClientAuth: tls.RequestClientCert}
 	server.Config.ErrorLog = slog.NewLogLogger(slog.DiscardHandler, slog.LevelError)
@@ -45,10 +47,12 @@ func TestClient(t *testing.T) {
 		}
 		return filepath.Join(folder, name)
 	}
+
 	der, _ := x509.MarshalPKCS8PrivateKey(server.TLS.Certificates[0].PrivateKey)
 	key := write("key", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})))
 	ca := write("ca", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
 	secret := write("secret", "one\r\n")
+
 	get := func(c *Client, path, want string) {
 		t.Helper()
 
@@ -65,6 +69,7 @@ func TestClient(t *testing.T) {
 	get(New(discoverconf.HTTPClient{CAFile: ca, ServerName: "example.org"}), "/", "not example.org")
 	get(New(discoverconf.HTTPClient{CAFile: key}), "/", "expected a certificate in PEM")
 	get(New(discoverconf.HTTPClient{CAFile: ca, CertFile: ca, KeyFile: key, User: "u", PasswordFile: secret}), "/", "HTTP/2.0 1 Basic dTpvbmU=")
+
 	bearer := New(discoverconf.HTTPClient{CAFile: ca, TokenFile: secret})
 	get(bearer, "/moved", "HTTP/2.0 0 Bearer one")
 	write("secret", "two")

@@ -87,18 +87,21 @@ func TestFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		folder := t.TempDir()
 		path := filepath.Join(folder, "web.json")
+
 		publish := func(version string, text []byte) {
 			must.NoError(t, os.Mkdir(filepath.Join(folder, version), 0o700))
 			must.NoError(t, os.WriteFile(filepath.Join(folder, version, "web.json"), text, 0o600))
 			must.NoError(t, os.Symlink(version, filepath.Join(folder, "new")))
 			must.NoError(t, os.Rename(filepath.Join(folder, "new"), filepath.Join(folder, "..data")))
 		}
+
 		must.NoError(t, os.Symlink("..data/web.json", path))
 		await := discoverytest.Watch(t, File(path))
 		await("failed: open " + path + ": no such file or directory")
 		publish("1", list("192.0.2.1:80"))
 		await("192.0.2.1:80")
 		time.Sleep(2 * readEvery)
+
 		began := time.Now()
 		publish("2", list("192.0.2.2:80"))
 		if repeated := await("192.0.2.2:80"); time.Since(began) > 2*statEvery || len(repeated) > 0 {

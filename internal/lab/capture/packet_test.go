@@ -89,9 +89,11 @@ func TestDecode(t *testing.T) {
 			{Name: "TCP checksum", Text: "0x4286"},
 		},
 	}
+
 	v6 := v4
 	v6.Source = netip.MustParseAddrPort("[2001:db8:1::10]:40000")
 	v6.Destination = netip.MustParseAddrPort("[2001:db8:2::100]:80")
+
 	v6.Fields = []Field{
 		v4.Fields[0], v4.Fields[1],
 		{Name: "hop limit", Text: "63"},
@@ -100,9 +102,11 @@ func TestDecode(t *testing.T) {
 		v4.Fields[6], v4.Fields[7],
 		{Name: "TCP checksum", Text: "0xe470"},
 	}
+
 	damaged := v4
 	damaged.Payload = []byte("PUT / HTTP/1.1")
 	damaged.Damage = "TCP checksum 0x4286, computed 0x3976"
+
 	put := frame(t, ipv4(layers.IPProtocolTCP), tcp(), body)
 	copy(put[len(put)-len(body):], "PUT")
 

@@ -120,17 +120,21 @@ func (k *kernel) run(stdin string, command ...string) {
 // probe.
 func (k *kernel) probe(p lvs.MarkedPacket) (mark uint32, arrived bool) {
 	k.t.Helper()
+
 	k.sent++
 	from := p.From.Port()
 	if from == 0 {
 		from = 10000 + k.sent%2*30000 + k.sent/2
 	}
+
 	var network interface {
 		gopacket.NetworkLayer
 		gopacket.SerializableLayer
 	}
+
 	family := unix.AF_INET
 	hops := uint8(10 + k.sent%3*50)
+
 	src := p.From.Addr().AsSlice()
 	dst := p.To.Addr().AsSlice()
 	protocol := layers.IPProtocol(p.Protocol)
@@ -139,17 +143,21 @@ func (k *kernel) probe(p lvs.MarkedPacket) (mark uint32, arrived bool) {
 		family = unix.AF_INET6
 		network = &layers.IPv6{Version: 6, HopLimit: hops, NextHeader: protocol, SrcIP: src, DstIP: dst}
 	}
+
 	var transport interface {
 		gopacket.SerializableLayer
 		SetNetworkLayerForChecksum(gopacket.NetworkLayer) error
 	} = &layers.UDP{SrcPort: layers.UDPPort(from), DstPort: layers.UDPPort(p.To.Port())}
+
 	ecn := k.sent%5 == 0
 	if p.Protocol == lvs.TCP {
 		transport = &layers.TCP{SrcPort: layers.TCPPort(from), DstPort: layers.TCPPort(p.To.Port()), SYN: true, ECE: ecn, CWR: ecn, Window: 1000}
 	}
+
 	must.NoError(k.t, transport.SetNetworkLayerForChecksum(network))
 	buffer := gopacket.NewSerializeBuffer()
 	must.NoError(k.t, gopacket.SerializeLayers(buffer, gopacket.SerializeOptions{FixLengths: true, ComputeChecksums: true}, network, transport))
+
 	_, err := unix.Write(k.devices[p.Interface], buffer.Bytes())
 	must.NoError(k.t, err)
 
@@ -158,14 +166,17 @@ func (k *kernel) probe(p lvs.MarkedPacket) (mark uint32, arrived bool) {
 	if errors.Is(err, unix.EAGAIN) {
 		return 0, false
 	}
+
 	must.NoError(k.t, err)
 	messages, err := unix.ParseSocketControlMessage(control[:n])
 	must.NoError(k.t, err)
+
 	for _, m := range messages {
 		if m.Header.Level == unix.SOL_SOCKET && m.Header.Type == unix.SO_MARK {
 			mark = binary.NativeEndian.Uint32(m.Data)
 		}
 	}
+
 	return mark, true
 }
 

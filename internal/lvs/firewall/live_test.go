@@ -53,10 +53,10 @@ func TestSlowRandomRulesets(t *testing.T) {
 					}
 
 					n, _ := k.compareMarks(probes, about)
-					allowed = allowed + c.allowed
-					denied = denied + c.denied
-					unchanged = unchanged + len(c.unchanged)
-					marked = marked + n
+					allowed += c.allowed
+					denied += c.denied
+					unchanged += len(c.unchanged)
+					marked += n
 				})
 			}
 

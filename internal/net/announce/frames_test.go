@@ -21,6 +21,7 @@ func decoded(t *testing.T, frame []byte) gopacket.Packet {
 
 func TestFrames(t *testing.T) {
 	t.Parallel()
+
 	mac := net.HardwareAddr{2, 0, 0, 0, 0, 1}
 	four := netip.MustParseAddr("192.0.2.100")
 	six := netip.MustParseAddr("2001:db8::100")
@@ -37,11 +38,13 @@ func TestFrames(t *testing.T) {
 	if !ok || ip.HopLimit != 255 || ip.SrcIP.String() != six.String() || ip.DstIP.String() != "ff02::1" {
 		t.Fatalf("IPv6: %+v", ip)
 	}
+
 	na, ok := p.Layer(layers.LayerTypeICMPv6NeighborAdvertisement).(*layers.ICMPv6NeighborAdvertisement)
 	if !ok || na.TargetAddress.String() != six.String() || !na.Override() || na.Router() || na.Solicited() ||
 		len(na.Options) != 1 || net.HardwareAddr(na.Options[0].Data).String() != mac.String() {
 		t.Fatalf("advertisement: %+v", na)
 	}
+
 	icmp, ok := p.Layer(layers.LayerTypeICMPv6).(*layers.ICMPv6)
 	if !ok {
 		t.Fatal("no ICMPv6")

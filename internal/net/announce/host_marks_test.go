@@ -27,10 +27,12 @@ func TestMarksInFile(t *testing.T) {
 		must.NoError(t, err)
 		own, _ := netlink.ParseAddr("192.0.2.1/32")
 		must.NoError(t, netlink.AddrAdd(eth0, own))
+
 		before := links.Addresses(t)
 		for _, text := range []string{"192.0.2.1/32", "192.0.2.100/32", "2001:db8::100/64"} {
 			put(t, Address{Prefix: netip.MustParsePrefix(text), Device: "eth0"}, text != "192.0.2.1/32")
 		}
+
 		if _, err := new(Host).Sweep(nil, nil); err != nil || !slices.Equal(links.Addresses(t), before) {
 			t.Errorf("after the sweep: %v, want %v (%v)", links.Addresses(t), before, err)
 		}
@@ -40,6 +42,7 @@ func TestMarksInFile(t *testing.T) {
 
 		path, _ := marksPath()
 		must.NoError(t, os.WriteFile(path, []byte("2 192.0.2.100 192.0.2.100/32 4711\n"), 0o600))
+
 		vip := netip.MustParseAddr("192.0.2.100")
 		id := addressID{2, vip, vip, 32}
 		for created, want := range map[uint32]bool{4711: true, 4712: false} {

@@ -19,22 +19,27 @@ func TestMain(m *testing.M) {
 
 func TestDeadWorkerIsDown(t *testing.T) {
 	t.Parallel()
+
 	check := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
+
 	router, err := net.ListenTCP("tcp", &net.TCPAddr{IP: net.IP{127, 0, 0, 1}})
 	check(err)
 	defer router.Close()
+
 	events := make(chan struct{}, 1000)
 	settings := Settings{Neighbor: router.Addr().(*net.TCPAddr).AddrPort(), LocalAS: 64497, RemoteAS: 64496, HoldTime: 180 * time.Second, IPv4: true}
 	s, err := OpenInWorker(settings, func() { events <- struct{}{} })
 	check(err)
 	defer s.Close(false)
+
 	deadline := time.Now().Add(time.Minute)
 	received := make(chan error, 1)
+
 	await := func(holds func(State) bool) {
 		t.Helper()
 
@@ -46,6 +51,7 @@ func TestDeadWorkerIsDown(t *testing.T) {
 			}
 		}
 	}
+
 	go func() {
 		err := receiveUpdate(router, deadline)
 		for err != nil && time.Now().Before(deadline) {
@@ -53,6 +59,7 @@ func TestDeadWorkerIsDown(t *testing.T) {
 		}
 		received <- err
 	}()
+
 	check(s.Announce(nil))
 	await(func(s State) bool { return s.Up && s.IPv4 })
 	routes := map[netip.Addr]Attributes{netip.MustParseAddr("198.51.100.100"): {}}

@@ -41,6 +41,7 @@ func TestMaster(t *testing.T) {
 		for n := range 10000 {
 			from.set(numbered(n))
 		}
+
 		log := newRateLogger(slog.New(slog.DiscardHandler))
 		b := &backup{table: to, syncID: 7, stats: &Stats{}, log: log}
 		wire := &fakeSender{to: b}
@@ -48,6 +49,7 @@ func TestMaster(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		ended := make(chan error)
 		go func() { ended <- m.run(ctx) }()
+
 		after := func(d time.Duration, what string) {
 			t.Helper()
 
@@ -58,6 +60,7 @@ func TestMaster(t *testing.T) {
 					what, cmp.Diff(from.all(), to.all(), compareAddrs))
 			}
 		}
+
 		after(time.Second+minFullSyncInterval/2, "all that there was") // sent twice, then not again for a while
 		if spread := wire.times[len(wire.times)-1].Sub(wire.times[0]); spread < 7*burstPause {
 			t.Errorf("%d datagrams within %v: a socket's buffer has no room for them", len(wire.times), spread)
@@ -85,6 +88,7 @@ func TestMaster(t *testing.T) {
 		to.mu.Lock()
 		clear(to.has) // simulates a new backup
 		to.mu.Unlock()
+
 		after(maxFullSyncInterval+time.Second, "a backup that comes later")
 
 		stop()

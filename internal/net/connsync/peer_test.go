@@ -277,6 +277,7 @@ func TestPeersApart(t *testing.T) {
 		for n := range 20000 {
 			tables[0].set(numbered(n))
 		}
+
 		s := newSite(t, tables...)
 		s.network.set(0, 0, time.Millisecond, nil)
 		t.Logf("20,000 connections took %v", s.waitSynced(5*time.Second, "at the beginning"))
@@ -303,10 +304,12 @@ func TestPeersApart(t *testing.T) {
 		s.network.set(0, 0, time.Millisecond, func(from, _ netip.AddrPort) bool { return from.Addr().As4()[3] == 1 })
 		tables[0].set(numbered(300001))
 		time.Sleep(time.Second)
+
 		others := s.peers[0].Status().Peers
 		if len(others) != 1 || others[0].Lag.Datagrams != 1 || others[0].Lag.Time < time.Second/2 {
 			t.Errorf("nobody has said that it has the last change, and the status is %+v", others)
 		}
+
 		time.Sleep(4 * time.Second)
 		tables[0].set(numbered(300000))
 		s.network.set(0, 0, time.Millisecond, nil)
@@ -330,6 +333,7 @@ func TestPeersApart(t *testing.T) {
 		if s.peers[1].Status().Synced {
 			t.Error("one that has just started is in step")
 		}
+
 		s.waitSynced(5*time.Second, "after a new start")
 		tables[0].fail(fmt.Errorf("no table"))
 		time.Sleep(time.Second)
@@ -387,14 +391,17 @@ func TestRecordings(t *testing.T) {
 		tables[0].set(numbered(1))
 		s := newSite(t, tables...)
 		s.waitSynced(time.Second, "at the beginning")
+
 		recording := s.network.recorded()
 		s.stops[1]()
 		time.Sleep(2 * peerTimeout)
+
 		attacker := s.network.connect(66)
 		for _, b := range recording {
 			must.NoError(t, attacker.Send(b))
 			time.Sleep(time.Millisecond)
 		}
+
 		time.Sleep(helloInterval)
 		if others := s.peers[0].Status().Peers; len(others) > 0 {
 			t.Errorf("a recording passes for %+v", others)
@@ -406,7 +413,9 @@ func TestRecordings(t *testing.T) {
 		s.start(0)
 		s.start(1)
 		synctest.Wait()
+
 		before := tables[0].all()
+
 		for range 3 {
 			for _, b := range recording {
 				must.NoError(t, attacker.Send(b))
@@ -416,10 +425,12 @@ func TestRecordings(t *testing.T) {
 				time.Sleep(time.Millisecond)
 			}
 		}
+
 		s.waitSynced(5*time.Second, "under attack")
 		if diff := cmp.Diff(before, tables[0].all(), compareAddrs); diff != "" {
 			t.Errorf("the attacker has changed the table (-want +got):\n%s", diff)
 		}
+
 		time.Sleep(time.Second)
 		refused := s.peers[0].Status().Counts.Refused
 		if refused["forged"] < uint64(3*len(recording)) || refused["stranger"] == 0 || refused["replayed"] == 0 {

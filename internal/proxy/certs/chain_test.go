@@ -23,8 +23,10 @@ func TestChains(t *testing.T) {
 		texts[label], keys[label] = sample{label: label, issuer: pairs[issuer]}.parts()
 		pairs[label] = must.Get(parsePair("", texts[label], "", keys[label]))
 	}
+
 	roots := x509.NewCertPool()
 	roots.AddCert(pairs["root"].Leaf)
+
 	const lacks = "the issuer %q is neither in the chain nor a root of this machine: append its certificate"
 	for _, row := range []struct{ order, fault, gap string }{
 		{"leaf lower upper", "", ""},
@@ -41,6 +43,7 @@ func TestChains(t *testing.T) {
 		expect(t, row.order+": fault", all.fault(time.Now()), row.fault)
 		expect(t, row.order+": gap", all.gap(roots), row.gap)
 	}
+
 	leaf, lower := pairs["leaf"].Leaf, pairs["lower"].Leaf
 	expect(t, "later", chain{leaf, lower}.fault(time.Now().Add(91*day)), `the intermediate "lower" expired on `+Date(lower.NotAfter))
 	leaf.Extensions = []pkix.Extension{{Id: transparencyLogs}}

@@ -131,6 +131,7 @@ func TestStore(t *testing.T) {
 		m.renewFirst()
 		return m
 	}
+
 	stored := func(text string) string {
 		return filepath.Dir(write(t, filepath.Join(t.TempDir(), "a.example.json"), text))
 	}
@@ -138,6 +139,7 @@ func TestStore(t *testing.T) {
 		return stored(fmt.Sprintf(`{"version": 1, "directory": %q, "pem": %q}`,
 			directory, sample{label: "stored", names: "a.example"}.pem()))
 	}
+
 	expect(t, "version 1", issuing(version1(directory), "new", 0).served("a.example"), "stored")
 	expect(t, "from another authority, at first", manager(t, version1("staging"), autoConfig("a.example")).served("a.example"), "stored")
 	expect(t, "from another authority", issuing(version1("staging"), "new", 0).served("a.example"), "new")

@@ -96,6 +96,7 @@ func TestBounds(t *testing.T) {
 		}
 		buffers = append(buffers, row.buffer)
 	}
+
 	expectUse(t, s, 3*blockSize, 16*blockSize)
 	if names := must.Get(os.ReadDir(folder)); len(names) > 0 {
 		t.Errorf("a file has a name: %v", names)
@@ -106,9 +107,11 @@ func TestBounds(t *testing.T) {
 	if blocks, _ := fill(buffers[4]); blocks != 0 {
 		t.Errorf("a response got %d blocks that a request has", blocks)
 	}
+
 	for _, b := range buffers {
 		b.Close()
 	}
+
 	expectUse(t, s, 0, 0)
 	if n := s.ofResponses.Load(); n != 0 {
 		t.Errorf("responses keep %d bytes", n)

@@ -129,12 +129,14 @@ func TestOrderOfLastResorts(t *testing.T) {
 		settings := web(model.RoundRobin, 1, 1)
 		settings.Servers[1].Backup = true
 		settings.Sorry = sorryServer
+
 		s, p := start(settings)
 		expect(t, "all well", picks(p, 2, Request{}), "aa")
 		expect(t, "a retry", picks(p, 1, Request{Tried: p.servers[:1]}), "b")
 		expect(t, "both have answered badly", picks(p, 1, Request{Tried: p.servers}), "-")
 		pick(t, p, Request{}).Release(Refused)
 		expect(t, "a refuses", picks(p, 2, Request{}), "bb")
+
 		successor := New(Options{Memory: s.Memory()})
 		successor.Set([]model.Pool{settings})
 		expect(t, "after an upgrade", picks(successor.Pool("web"), 2, Request{}), "bb")
@@ -143,6 +145,7 @@ func TestOrderOfLastResorts(t *testing.T) {
 		if pools, _ := s.Status(); pools[0].Servers[0].Alive || !pools[0].Sorry.Serves {
 			t.Errorf("the status hides it: %+v", pools[0])
 		}
+
 		expect(t, "the sorry server fails too", picks(p, 1, Request{Tried: []*Server{p.sorry, p.servers[0]}}), "b")
 
 		time.Sleep(avoidFor)

@@ -26,6 +26,7 @@ var testHelper = Helper[map[string]Rights]{Name: "test-helper", SetUp: func(righ
 // withHelper runs a script in a folder of root's. From then on, the test opens files as nobody.
 func withHelper(t *testing.T, script string, rights map[string]Rights) {
 	need.Root(t)
+
 	t.Chdir(t.TempDir())
 	must.Get(exec.Command("sh", "-ec", "chmod 700 .; umask 077; "+script).Output())
 	UseFilesOf(must.Get(testHelper.Start(rights)))

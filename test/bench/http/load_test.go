@@ -45,20 +45,24 @@ func TestLoadAgreesWithWrk(t *testing.T) {
 		listener, err = net.Listen("tcp4", ":8090")
 		return err
 	}))
+
 	var n atomic.Int64
 	server := &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		time.Sleep(time.Duration(20+n.Add(1)*13%21) * time.Millisecond) // wrk adds samples for delays of twice the mean
 	})}
 	go func() { _ = server.Serve(listener) }()
 	defer server.Close()
+
 	vip := l.Topology.VIP(lab.V4)
 	run(lab.Director, fmt.Sprintf("ipvsadm -A -t %v:8090 && ipvsadm -a -t %[1]v:8090 -r %v -g", vip, serverOf(l)))
 
 	output := run(lab.Client, fmt.Sprintf("wrk -t 1 -c 16 -d 10s --latency http://%v:8090/", vip))
 	speed, _, err := ReadWrk(output)
 	must.NoError(t, err)
+
 	var r engine.Result
 	must.NoError(t, json.Unmarshal([]byte(run(lab.Client, fmt.Sprintf("drover load http://%v:8090/ -R %.0f -d 10 --keep-alive --json", vip, speed))), &r))
+
 	table := &rounds.Table{Title: "a server that takes 20 to 40 ms", Columns: []string{"figure", "wrk", "drover load"}}
 	compare := func(name string, theirs, ours float64) {
 		table.Row(nil, name, fmt.Sprintf("%.1f", theirs), fmt.Sprintf("%.1f", ours))
@@ -66,7 +70,9 @@ func TestLoadAgreesWithWrk(t *testing.T) {
 			t.Errorf("%s differs by more than 10 %%", name)
 		}
 	}
+
 	compare("requests/s", speed, r.Throughput)
+
 	for i, ours := range []time.Duration{r.Latency.P50, r.Latency.P75, r.Latency.P90, r.Latency.P99} {
 		percent := []string{"50", "75", "90", "99"}[i]
 		found := regexp.MustCompile(`\s` + percent + `%\s+([0-9.]+)ms`).FindStringSubmatch(output)
@@ -78,5 +84,6 @@ func TestLoadAgreesWithWrk(t *testing.T) {
 		must.NoError(t, err)
 		compare("p"+percent+", ms", theirs, ours.Seconds()*1000)
 	}
+
 	must.NoError(t, table.Print(os.Stdout))
 }

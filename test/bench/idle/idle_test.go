@@ -117,12 +117,12 @@ func usage(pid int) (wakeUps int, cpu time.Duration) {
 		}
 
 		_, switches, _ := strings.Cut(read("status"), "\nvoluntary_ctxt_switches:")
-		wakeUps = wakeUps + number(switches)
+		wakeUps += number(switches)
 		cpu = cpu + time.Duration(number(read("schedstat")))
 		for child := range strings.FieldsSeq(read("children")) {
 			w, c := usage(number(child))
-			wakeUps = wakeUps + w
-			cpu = cpu + c
+			wakeUps += w
+			cpu += c
 		}
 	}
 

@@ -89,10 +89,12 @@ func writeConfig(t *testing.T, file string, n int) {
 func measure(t *testing.T, n int, file string, check, daemon []string) (times [4]time.Duration) {
 	cpu := func(c *exec.Cmd) time.Duration { return c.ProcessState.UserTime() + c.ProcessState.SystemTime() }
 	writeConfig(t, file, n)
+
 	cmd := exec.Command(check[0], check[1:]...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%s: %v: %s", cmd, err, out)
 	}
+
 	times[0] = cpu(cmd)
 
 	vips := func(want int) func() bool {
@@ -101,10 +103,12 @@ func measure(t *testing.T, n int, file string, check, daemon []string) (times [4
 			return err == nil && len(all) == 1+n+1+want // lo and each interface have one of their own
 		}
 	}
+
 	cmd = exec.CommandContext(t.Context(), daemon[0], daemon[1:]...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	must.NoError(t, cmd.Start())
 	t.Cleanup(func() { _ = cmd.Wait() }) // after a failure
+
 	times[1] = await(t, "the VIPs", vips(n))
 	time.Sleep(time.Second) // for the gratuitous ARPs
 	writeConfig(t, file, n+1)
@@ -115,6 +119,7 @@ func measure(t *testing.T, n int, file string, check, daemon []string) (times [4
 	must.NoError(t, cmd.Wait())
 	times[3] = cpu(cmd)
 	await(t, "the removal of the VIPs", vips(0))
+
 	return times
 }
 

@@ -67,7 +67,7 @@ func newBench(t *testing.T) *bench {
 		if allowed.IsSet(cpu) {
 			b.loadCPU = cmp.Or(b.loadCPU, strconv.Itoa(cpu))
 			b.proxyCPU = strconv.Itoa(cpu)
-			found = found + 1
+			found++
 		}
 	}
 

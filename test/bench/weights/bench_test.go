@@ -188,7 +188,7 @@ func (f *figures) add(samples []load.Sample) {
 	var failed, toSlow float64
 	for _, s := range samples {
 		if s.Cause != "" {
-			failed = failed + 1
+			failed++
 			s.Latency = timeout
 		} else if s.Server == slow {
 			toSlow++

@@ -54,9 +54,11 @@ func changeDirectors(s site, l load) {
 	first := s.Directors[0]
 	second := s.Directors[1]
 	third := s.Directors[2]
+
 	s.must(s.Join(ctx, first, second))
 	transfers := transfer.New(s.Lab, l.open/4, s.Services()...)
 	defer transfers.Close()
+
 	s.must(transfers.Fill(ctx))
 	arrivals := s.Arrive(l.perSecond, s.Services()...)
 	began := time.Now()
@@ -70,6 +72,7 @@ func changeDirectors(s site, l load) {
 
 		s.t.Logf("%d new connections, %.0f a second", served, float64(served)/took.Seconds())
 	}()
+
 	// survived waits until every transfer has carried data since the change.
 	survived := func(change string) {
 		s.t.Helper()
@@ -89,6 +92,7 @@ func changeDirectors(s site, l load) {
 	if sync := s.status(third).Sync; sync.Connections < l.open {
 		s.t.Errorf("the new director announces with %d connections, want %d", sync.Connections, l.open)
 	}
+
 	survived("added")
 
 	s.leavesQuickly("drained", first, func() error {
@@ -98,18 +102,21 @@ func changeDirectors(s site, l load) {
 		survived("drained")
 		s.typed(first, "drover bgp resume")
 	})
+
 	survived("resumed")
 
 	s.leavesQuickly("stopped", second, func() error { return s.StopServer(ctx, second) }, func() {
 		survived("stopped")
 		s.typed(second, "drover datapath upgrade --force")
 	})
+
 	survived("upgraded")
 
 	s.leavesQuickly("without power", third, func() error { return s.CutPower(ctx, third) }, func() {
 		survived("without power")
 		s.must(s.Plug(third))
 	})
+
 	survived("powered on")
 
 	s.awaitStatus(third, "All is well")
@@ -118,6 +125,7 @@ func changeDirectors(s site, l load) {
 			s.t.Errorf("a false problem: %s", found[0])
 		}
 	}
+
 	if tally := transfers.End(); tally.Open != l.open {
 		s.t.Errorf("at the end: %+v, want %d complete", tally, l.open)
 	}

@@ -145,11 +145,13 @@ func (s fullNATSite) flow() (echo func()) {
 
 func TestFullNATBreaksNoConnection(t *testing.T) {
 	t.Parallel()
+
 	s := upFullNAT(t, "fnat")
 	ctx := t.Context()
 	first := s.Directors[0]
 	second := s.Directors[1]
 	third := s.Directors[2]
+
 	s.must(s.Join(ctx, first))
 	transfers := s.open(4)                      // all belong to the first director
 	arrivals := s.Arrive(40, s.services[:3]...) // a move loses the SYN proxy's handshakes
@@ -173,6 +175,7 @@ func TestFullNATBreaksNoConnection(t *testing.T) {
 		out, err := s.Exec(ctx, first, "drover", "bgp", "drain")
 		drained <- fmt.Sprint(string(out), err)
 	}()
+
 	s.must(s.AwaitRoutes(ctx, false, first))
 	s.await(func() string { return s.typed(first, "drover status") + s.openOn(first) }, "connections left: 32")
 	s.carry("drained", transfers)
@@ -184,11 +187,13 @@ func TestFullNATBreaksNoConnection(t *testing.T) {
 	if tally := transfers.End(); tally.Open != 32 {
 		t.Errorf("at the end: %+v, want 32 complete", tally)
 	}
+
 	ended := time.Now()
 	s.await(func() string { return fmt.Sprintf("<%d ended>\n%s", len(drained), s.openOn(first)) }, "<1 ended>")
 	if out := <-drained; !strings.Contains(out, "is drained") || !strings.HasSuffix(out, "<nil>") {
 		t.Errorf("the drain says: %s", out)
 	}
+
 	t.Logf("the drain has ended %v after the last connection", time.Since(ended).Round(time.Millisecond))
 	s.awaitLocal(first)
 	count := arrivals.End()
@@ -197,6 +202,7 @@ func TestFullNATBreaksNoConnection(t *testing.T) {
 	if broken > 0 || served == 0 {
 		t.Errorf("new connections: %+v, want none broken", count)
 	}
+
 	for _, node := range s.Directors {
 		for _, found := range problemCode.FindAllStringSubmatch(s.typed(node, "drover logs --json"), -1) {
 			if !slices.Contains([]string{"bgp", "bfd", "sync"}, found[1]) {
@@ -210,19 +216,23 @@ func TestFullNATBreaksNoConnection(t *testing.T) {
 // wait for it, and no others.
 func TestFullNATWithoutOwner(t *testing.T) {
 	t.Parallel()
+
 	s := upFullNAT(t, "owner")
 	ctx := t.Context()
 	first := s.Directors[0]
 	second := s.Directors[1]
+
 	s.must(s.Join(ctx, first))
 	firsts := s.open(4)
 	askFirsts := s.dial()
 	echo := s.flow()
+
 	askFirsts()
 	echo()
 	s.must(s.Join(ctx, second))
 	s.await(func() string { return fmt.Sprint(s.Exec(ctx, first, "drover", "bgp", "drain", "--no-wait")) }, "<nil>")
 	s.must(s.AwaitRoutes(ctx, false, first))
+
 	seconds := s.open(4)
 	s.typed(first, "drover bgp resume")
 	s.must(s.AwaitRoutes(ctx, true, first))
@@ -239,6 +249,7 @@ func TestFullNATWithoutOwner(t *testing.T) {
 	s.must(s.CutPower(ctx, first))
 	s.must(s.AwaitRoutes(ctx, false, first))
 	s.awaitLocal(first)
+
 	since := time.Now()
 	s.carry("without power, the other's", seconds)
 	t.Logf("without power, its own: %d of 32 stand still", firsts.Standing(since))

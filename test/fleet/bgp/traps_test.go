@@ -52,6 +52,7 @@ func (s site) routes(node string) func() string {
 
 func TestTwoRouters(t *testing.T) {
 	t.Parallel()
+
 	// Without BFD, which a busy machine could let fall.
 	settings := fleet.Settings{Neighbor: "hold_time 240"}
 	s := up(t, "routers", &fleet.Config{Lab: lab.Config{Directors: 1}, Settings: settings})
@@ -73,20 +74,24 @@ func TestTwoRouters(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "--force") {
 		t.Errorf("drain of the only director: %v\n%s\nwant a refusal", err, out)
 	}
+
 	s.typed(only, "drover bgp drain --force")
 	s.must(s.AwaitRoutes(t.Context(), false, only))
 	s.typed(only, "drover bgp resume")
+
 	for _, node := range []string{lab.Gate, "rs3"} {
 		s.await(s.routes(node), "198.51.100.100/32")
 		if got := s.routes(node)(); strings.Contains(got, "/25") || strings.Contains(got, "/24") {
 			t.Errorf("%s has the other router's routes:\n%s", node, got)
 		}
 	}
+
 	for _, n := range s.status(only).BGP.Neighbors {
 		if !n.Up || n.Falls > 0 {
 			t.Errorf("%+v: want a session that the reloads have left alone", n)
 		}
 	}
+
 	s.await(func() string { return s.typed(only, "drover changes") }, "drained the director", "resumed the director")
 	metrics := "curl -sS --noproxy * --unix-socket " + strings.TrimSpace(s.typed(only, "drover api socket")) + " http://director/metrics"
 	s.await(func() string { return s.typed(only, metrics) }, `drover_bgp_vip_announced{vip="198.51.100.100"} 1`)
@@ -94,6 +99,7 @@ func TestTwoRouters(t *testing.T) {
 	s.typed(only, "drover bgp drain --force --reason maintenance")
 	s.must(s.StopServer(t.Context(), only))
 	s.must(s.StartServer(t.Context(), only))
+
 	s.await(func() string {
 		b := s.status(only).BGP
 		return fmt.Sprint(b.Neighbors[0].Up, b.Neighbors[0].Routes, b.Drain)

@@ -29,21 +29,25 @@ func TestServer(t *testing.T) {
 	eastSite := startSite(t, east, east6)
 	startSite(t, west)
 	addAddresses(t, server6)
+
 	disable := filepath.Join(t.TempDir(), "east")
 	var many []string
 	for i := range 24 { // 24 AAAA records need more than 512 bytes
 		many = append(many, fmt.Sprint("2001:db8:9::", i+1))
 	}
+
 	large := ""
 	for i := range 3 {
 		large += fmt.Sprintf("site s%d {\naddress %s\nTCP_CHECK {\nconnect_port 80\n}\n}\n",
 			i, strings.Join(many[8*i:8*i+8], " "))
 	}
+
 	large += "name large {\nsite s0\nsite s1\nsite s2\n}\n"
 	file := func(inZone, inEast string) string {
 		return zoneFile("listen "+server6+"\ndelay_loop 0.2\nconnect_timeout 80\n"+inZone, "disable_file "+disable+"\n"+inEast)
 	}
 	eastSite.silent.Store(true)
+
 	director, path := startDirector(t, file(large, ""))
 	reload := func(t *testing.T, inZone, inEast string) {
 		write(t, path, file(inZone, inEast))
@@ -57,6 +61,7 @@ func TestServer(t *testing.T) {
 		eastSite.silent.Store(false)
 		eventually(t, only(east), lookUp(server, "shop"))
 	})
+
 	t.Run("dig", func(t *testing.T) {
 		for _, at := range []string{server, server6} {
 			for _, transport := range []string{"+notcp", "+tcp"} {
@@ -77,6 +82,7 @@ func TestServer(t *testing.T) {
 			expect(t, dig(t, server, line), want)
 		}
 	})
+
 	t.Run("a reload has no gap", func(t *testing.T) {
 		var asking sync.WaitGroup
 		done := make(chan struct{})
@@ -107,6 +113,7 @@ func TestServer(t *testing.T) {
 		eventually(t, only(east), lookUp(server, "new"))
 		eventually(t, "[]", problems(t))
 	})
+
 	t.Run("disable_file", func(t *testing.T) {
 		write(t, disable, "1\n")
 		eventually(t, only(west), lookUp(server, "shop"))
@@ -117,6 +124,7 @@ func TestServer(t *testing.T) {
 		eventually(t, only(east), lookUp(server, "shop"))
 		eventually(t, "Site east is up", director.log)
 	})
+
 	t.Run("an address that is taken, and then absent", func(t *testing.T) {
 		addAddresses(t, second)
 		other, err := net.Listen("tcp", second+":53")
@@ -131,6 +139,7 @@ func TestServer(t *testing.T) {
 		must.Run(t, "ip", "address", "del", second+"/32", "dev", "lo")
 		eventually(t, "[dns_address_absent]", problems(t))
 	})
+
 	t.Run("malformed queries", func(t *testing.T) {
 		conn, err := dns.Dial("udp", server+":53")
 		must.NoError(t, err)
@@ -155,6 +164,7 @@ func TestServer(t *testing.T) {
 			t.Errorf("logged: %s", lines)
 		}
 	})
+
 	t.Run("idle connections lock nobody out", func(t *testing.T) {
 		var first net.Conn
 		for i := range 300 {
@@ -176,6 +186,7 @@ func TestServer(t *testing.T) {
 			t.Errorf("the oldest connection: %v", err)
 		}
 	})
+
 	t.Run("rate limit", func(t *testing.T) {
 		reload(t, "rate_limit 1", "")
 		conn, err := dns.Dial("udp", server+":53")
@@ -191,6 +202,7 @@ func TestServer(t *testing.T) {
 
 		expect(t, dig(t, server, "+tcp shop."+zone), "A "+east)
 	})
+
 	t.Run("the zone is removed", func(t *testing.T) {
 		write(t, path, "global_defs {\nrouter_id lvs1\n}\n")
 		drover(t, "reload")

@@ -116,6 +116,7 @@ func (s *site) lostServer() {
 	idle := func() int {
 		return len(regexp.MustCompile(`(Route|Tunnel) +0 `).FindAllString(s.run(second, "ipvsadm -Ln"), -1))
 	}
+
 	// In each family, three TCP services of ours have rs2, and so has the one of package fleet.
 	const inServices = 2 * 4
 	blackhole := func(verb string) {
@@ -123,6 +124,7 @@ func (s *site) lostServer() {
 			s.run("rs2", "ip route %s blackhole %v", verb, s.Front(second, vip))
 		}
 	}
+
 	s.via(first)
 	conns := s.dialAll(30, wlcPort)
 	blackhole("add")
@@ -134,6 +136,7 @@ func (s *site) lostServer() {
 	if servers := s.whole("new", s.dialAll(30, mhPort)); strings.Contains(servers, "2") {
 		s.t.Errorf("new connections reach rs2: %s", servers)
 	}
+
 	blackhole("del")
 	s.await("rs2 is back", func() bool { return idle() == 0 })
 

@@ -51,6 +51,7 @@ func TestImage(t *testing.T) {
 	l, err := lab.Up(t.Context(), lab.Config{Name: leftover.Prefix() + "image", Program: harness.Program, Family: lab.V4})
 	must.NoError(t, err)
 	t.Cleanup(func() { must.NoError(t, l.Down()) })
+
 	h := newHost(t, l, image)
 	vip := netip.AddrPortFrom(l.Topology.VIPs[0], 80)
 	must.NoError(t, os.WriteFile(h.path("/etc/keepalived")+"/keepalived.conf", []byte(configuration(l, vip)), 0o644))
@@ -60,22 +61,27 @@ func TestImage(t *testing.T) {
 	t.Log("without capabilities or sysctls, it is not ready, and says why")
 	weak := s
 	weak.Capabilities = []string{"NET_ADMIN", "NET_RAW"}
+
 	c := h.start(weak)
 	c.await(s.probe(), 1, "CAP_BPF")
 	c.stop("TERM")
 	c = h.start(s)
 	c.await(s.probe(), 1, "lo.")
+
 	must.NoError(t, l.Do(lab.Director, func() (err error) {
 		for _, name := range []string{"ipv4/conf/lo/forwarding", "ipv6/conf/lo/forwarding", "ipv4/conf/lo/accept_local", "ipv4/conf/lo/route_localnet"} {
 			err = errors.Join(err, sysctl.Set("net/"+name, "1"))
 		}
 		return err
 	}))
+
 	c.await(s.probe(), 0, "ready")
 
 	transfers := transfer.New(l, 100, vip)
 	defer transfers.Close()
+
 	must.NoError(t, transfers.Fill(t.Context()))
+
 	for _, signal := range []string{"TERM", "KILL"} {
 		t.Logf("the container is replaced after SIG%s", signal)
 		if status := c.stop(signal); signal == "TERM" && status != 0 {
@@ -93,6 +99,7 @@ func TestImage(t *testing.T) {
 			return ""
 		})
 	}
+
 	if tally := transfers.End(); tally.Lost() != 0 {
 		t.Errorf("broken transfers: %v", tally.Broken)
 	}

@@ -32,6 +32,7 @@ func testTickets(t *testing.T, c *company.Company) {
 	const host, keytab, ann = "lvs1.example.test", "lvs1.keytab", "# ldap:ann administer"
 	c.AddKey(t, host, keytab)
 	c.AddKey(t, "other.example.test", "")
+
 	slapd := c.NewSlapd(t)
 	s := newSite(t, c, []string{slapd.LDAPS}, "keytab "+c.File(keytab))
 	cache := c.Kinit(t, "ann")
@@ -44,6 +45,7 @@ func testTickets(t *testing.T, c *company.Company) {
 		has(t, got, "wrong_ticket")
 		has(t, s.admin.call("GET /console/audit?refused=true&limit=1"), reason)
 	}
+
 	refused(s.negotiate(c.Kinit(t, "ann@"+company.Partner), host, "{}"), "ann@PARTNER.TEST: expected the realm")
 	refused(s.negotiate(c.Kinit(t, "ann/admin"), host, "{}"), "without an instance")
 	refused(s.negotiate(c.Kinit(t, "ANN"), host, "{}"), "exact name ANN")
@@ -56,17 +58,21 @@ func testTickets(t *testing.T, c *company.Company) {
 		b.authorization = "Negotiate " + token
 		return b.call(ticketRoute)
 	}
+
 	token := regexp.MustCompile(`(?i)> authorization: Negotiate (\S+)`).FindStringSubmatch(first)[1]
 	refused(send(s.browser(), token), "replay")
 	raw, err := base64.StdEncoding.DecodeString(token)
 	must.NoError(t, err)
 	raw[len(raw)-1]++
 	refused(send(s.browser(), base64.StdEncoding.EncodeToString(raw)), "not valid")
+
 	office := s.browser()
 	refused(send(office, "TlRMTVNTUAABAAAAB4IIogAAAAAAAAAAAAAAAAAAAAAKAGFKAAAADw=="), "NTLM")
+
 	for i := range 15 {
 		send(office, token[:4*i])
 	}
+
 	has(t, send(office, token), "too_many_tries")
 	office.logIn("200", "admin", localPassword)
 

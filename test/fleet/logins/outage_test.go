@@ -47,6 +47,7 @@ func testOutage(t *testing.T, c *company.Company) {
 		t.Helper()
 		s.admin.await(`drover_console_directory_up{server="`+server+`"} `+value, "GET /metrics")
 	}
+
 	ann := s.browser().logIn("200", "ann", password)
 	token := ann.program("ci", "read")
 
@@ -67,6 +68,7 @@ func testOutage(t *testing.T, c *company.Company) {
 	has(t, s.admin.call("GET /console/directory"), `"up":false`)
 	s.admin.await("StartTLS: no answer within 1s", "GET /console/directory")
 	has(t, s.Log(), "A directory server is down")
+
 	out, ok := s.Shell("check-login", "ann")
 	has(t, oneLine(out), "TLS: no answer within 1s", "FAILED user")
 	if ok {
@@ -106,6 +108,7 @@ func testCheckLogin(t *testing.T, c *company.Company) {
 	must.NoError(t, os.Chmod(closed, 0o600))
 	keys, err := os.ReadFile(c.File("console.keytab"))
 	must.NoError(t, err)
+
 	with := func(line string) string { return c.Settings(servers, line) }
 	for _, row := range []struct{ settings, args, want string }{
 		{with(""), "out", "FAILED role the user is in no group"},
@@ -129,6 +132,7 @@ func testCheckLogin(t *testing.T, c *company.Company) {
 			t.Errorf("succeeds: %v; %s", ok, complaint)
 		}
 	}
+
 	// The faulty file leaves the previous settings in force. At a start there are none.
 	s.browser().logIn("200", "ann", password)
 	s.admin.want("drover_console_directory_problems 1", "GET /metrics")

@@ -39,17 +39,22 @@ func (s *site) awaitFound(block, servers int, text string) {
 
 func TestDNS(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	serial := 0
+
 	crowd := ""
 	for i := range 60 { // too many for UDP
 		crowd += fmt.Sprintf("_many._tcp SRV 0 0 %d a-long-name-for-server-%d\na-long-name-for-server-%[2]d A 198.51.100.11\n", 1000+i, i)
 	}
+
 	zone := func(records string) {
 		serial++
 		s.write("zone", fmt.Sprintf("$TTL 1\n@ SOA ns hostmaster %d 1 1 1 1\n@ NS ns\nns A 127.0.0.1\n", serial)+hosts+crowd+records)
 	}
+
 	zone("_http._tcp SRV 10 0 80 rs1\n_http._tcp SRV 10 5 8080 rs2\n_http._tcp SRV 20 2 80 rs3\n_http._tcp SRV 10 1 80 gone\n")
+
 	// The interval is longer than any wait, so only the TTL brings a change. Nothing listens on the
 	// first server's port.
 	source := func(name, more string) string {
@@ -59,6 +64,7 @@ func TestDNS(t *testing.T) {
 	srv := source("_http._tcp.example.com", "") + checked
 	s.up(srv, source("web.example.com", "type A AAAA")+strings.Replace(checked, "{", "80 {", 1), source("_many._tcp.example.com", "")+seldom,
 		source("_none._tcp.example.com", "")+seldom, source("web.example.org", "")+seldom, srv)
+
 	named := s.start("named", "-g", "-n", "1", "-4", "-c", s.write("named.conf", fmt.Sprintf(`
 options { directory %q; pid-file none; session-keyfile none; listen-on { 127.0.0.1; }; recursion no; dnssec-validation no; notify no; };
 controls { };
@@ -78,9 +84,11 @@ zone "example.com" { type primary; file "zone"; };`, s.folder)))
 	zone("_http._tcp SRV 10 3 80 rs1\n_http._tcp SRV 10 0 8080 rs2\n_http._tcp SRV 20 2 80 rs3\n")
 	must.NoError(t, named.Process.Signal(syscall.SIGHUP))
 	s.awaitBoth("11:80=3 12:8080=1 13:80=0")
+
 	for _, rs := range lab.Servers[:2] {
 		must.NoError(t, s.StopServer(t.Context(), rs))
 	}
+
 	s.awaitBoth("13:80=2")
 	must.NoError(t, s.StartServer(t.Context(), lab.Servers[0]))
 	s.awaitBoth("11:80=3 13:80=0")

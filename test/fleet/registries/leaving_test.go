@@ -45,16 +45,20 @@ func (s *site) openWebSocket(node, address string) (c net.Conn) {
 
 func TestLeaving(t *testing.T) {
 	t.Parallel()
+
 	s := newSite(t)
 	body := "file " + s.write("web.json", targets("11:9000")) + "\n" + checked
 	s.up(body, body)
+
 	var l net.Listener
 	must.NoError(t, s.Do(lab.Servers[0], func() (err error) {
 		l, err = net.Listen("tcp4", ":9000")
 		return err
 	}))
+
 	server := &http.Server{Handler: http.HandlerFunc(echoAfterUpgrade)}
 	t.Cleanup(func() { server.Close() })
+
 	go func() { _ = server.Serve(l) }() // it ends by Close
 	s.awaitBoth("11:9000=1")
 	open := []net.Conn{s.openWebSocket(lab.Client, vip+":80"), s.openWebSocket(lab.Director, "127.0.0.1:8088")}
@@ -66,12 +70,14 @@ func TestLeaving(t *testing.T) {
 	must.NoError(t, s.StartServer(t.Context(), lab.Director))
 	s.awaitText("drover status", "discover web0  file  1 listed, 1 leaving", "discover app  file  1 listed, 1 leaving", "All is well")
 	s.awaitAnswers("rs2")
+
 	for _, c := range open {
 		fmt.Fprint(c, "x")
 		_, err := c.Read(make([]byte, 1))
 		must.NoError(t, err)
 		c.Close()
 	}
+
 	t.Log("it goes with the last one")
 	s.awaitBoth("12:80=1")
 }

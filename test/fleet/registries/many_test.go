@@ -37,14 +37,17 @@ func TestMany(t *testing.T) {
 			crowd[i] = strings.TrimSuffix(crowd[i], "=0")
 		}
 	}
+
 	var bodies []string
 	body := func(name string, most int) string {
 		return fmt.Sprintf("file %s\nmax %d\nreal_server {\nTCP_CHECK {\nconnect_timeout 60\ndelay_loop 3600\n}\n}",
 			s.write(name, "[]"), most)
 	}
+
 	for i := range blocks {
 		bodies = append(bodies, body(fmt.Sprint(i), 1024))
 	}
+
 	s.up(append(bodies, body("all", 6000))...)
 
 	var probes atomic.Int64 // of the servers that get no client
@@ -70,10 +73,12 @@ func TestMany(t *testing.T) {
 
 		return nil
 	}))
+
 	began := time.Now()
 	for i := range blocks {
 		s.write(fmt.Sprint(i), targets(crowd[i*perBlock:][:perBlock]...))
 	}
+
 	s.write("all", targets(crowd...))
 	once := fmt.Sprint(2 * (len(crowd) - blocks))
 	s.await(once, func() string { return fmt.Sprint(probes.Load()) })
@@ -117,6 +122,7 @@ func TestMany(t *testing.T) {
 			t.Errorf("no change was in force in the %s within a second", layer.name)
 		}
 	}
+
 	if got := fmt.Sprint(probes.Load()); got != once {
 		t.Errorf("the other servers got %s probes, want %s: a change has restarted their checks", got, once)
 	}

@@ -45,12 +45,15 @@ func (c *consul) register(service string, n int, status, fields string) {
 
 func TestConsul(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	installed(t, "programs")
+
 	source := func(settings string) string {
 		return fmt.Sprintf("consul {\n server http://127.0.0.1:8500\n token_file %s\n %s\n }",
 			write(t, folder, "token", "unknown"), settings)
 	}
+
 	s := newSite(t, folder, block{"web", source("service web"), checked}, block{"blue", source("service web\n tag blue\n datacenter dc1"), checked},
 		block{"typo", source("service wbe"), checked}, block{"many", source("service many"), anyPort})
 	s.awaitReport("web", "connection refused")
@@ -77,13 +80,16 @@ func TestConsul(t *testing.T) {
 	s.start(lab.Director, "drover", "proxy", "--name", "sources", "-f", write(t, folder, "proxy.conf", fmt.Sprintf(
 		"drover {\n pool app {\n discover {\n network %s0/24\n consul {\n server http://127.0.0.1:8500\n token_file %s/token\n service web\n }\n real_server {\n %s\n }\n }\n }\n"+
 			"site * {\n listen 8000\n pool app\n }\n}\n", servers, folder, checked)))
+
 	answer := func() string {
 		out, _ := s.Exec(t.Context(), lab.Director, "curl", "-s", "--noproxy", "*", "-m", "10", "http://127.0.0.1:8000/")
 		return string(out)
 	}
+
 	s.await("rs1", answer)
 	c.register("web", 13, "passing", weights)
 	s.await("rs3", answer)
+
 	const pool = "11:80=9 12:80=2 13:80=9"
 	s.awaitPool("web", pool)
 
@@ -102,15 +108,18 @@ func TestConsul(t *testing.T) {
 	write(t, folder, "token", "root")
 	c = startConsul(s)
 	s.keeps("web", "has no instance", pool)
+
 	for n := 11; n <= 13; n++ {
 		c.register("web", n, "passing", "")
 	}
+
 	s.awaitPool("web", "11:80=1 12:80=1 13:80=1")
 
 	s.step("many")
 	c.register("many", 11, "passing", "")
 	s.awaitPool("many", "11:80=1")
 	s.signalDirector(syscall.SIGSTOP) // or it would read the list after each transaction
+
 	for first := 0; first < crowd; first += 50 {
 		var operations []string
 		for i := first; i < first+50; i++ {
@@ -121,6 +130,7 @@ func TestConsul(t *testing.T) {
 
 		c.do("PUT", "txn", "[%s]", strings.Join(operations, ","))
 	}
+
 	s.signalDirector(syscall.SIGCONT)
 	s.quickAmongMany(func(weight int) { c.register("many", 11, []string{"critical", "passing"}[weight], "") })
 }

@@ -57,14 +57,17 @@ func (k *kubernetes) addSlice(service, name, kind string, port int, addresses ..
 
 func TestKubernetes(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	bin := installed(t, "programs")
 	server := newCertificate(t, folder, "server")
 	client := newCertificate(t, folder, "drover")
+
 	source := func(ca, settings string) string {
 		return fmt.Sprintf("kubernetes {\n server %s\n namespace shop\n ca_file %s.crt\n %s\n }",
 			apiServer, ca, settings)
 	}
+
 	token := "\n token_file " + write(t, folder, "token", "expired")
 	s := newSite(t, folder, block{"web", source(server, "service web\n port_name http"+token), checked},
 		block{"certificate", source(server, fmt.Sprintf("service web\n port_name metrics\n cert_file %s.crt\n key_file %[1]s.key", client)), anyPort},
@@ -76,6 +79,7 @@ func TestKubernetes(t *testing.T) {
 	text, err := os.ReadFile(server + ".crt")
 	must.NoError(t, err)
 	roots.AppendCertsFromPEM(text)
+
 	k := &kubernetes{api{site: s, url: apiServer, token: "root", tls: &tls.Config{RootCAs: roots}}}
 	startAPIServer := func() *peer {
 		p := s.start(lab.Director, bin+"/kube-apiserver", "--etcd-servers=http://127.0.0.1:2379", "--bind-address=127.0.0.1", "--advertise-address=192.0.2.1",
@@ -87,12 +91,15 @@ func TestKubernetes(t *testing.T) {
 		k.ready("/readyz")
 		return p
 	}
+
 	s.step("start")
 	apiserver := startAPIServer()
+
 	controller := s.start(lab.Director, bin+"/kube-controller-manager", "--controllers=endpointslice", "--leader-elect=false", "--secure-port=0",
 		"--kubeconfig", write(t, folder, "kubeconfig", fmt.Sprintf(`{"apiVersion":"v1","kind":"Config","current-context":"c",
 			"clusters":[{"name":"c","cluster":{"server":%q,"certificate-authority":"%s.crt"}}],"users":[{"name":"c","user":{"token":"root"}}],
 			"contexts":[{"name":"c","context":{"cluster":"c","user":"c"}}]}`, apiServer, server)))
+
 	k.do("POST", "/api/v1/namespaces", `{"metadata":{"name":"shop"}}`)
 	k.do("POST", "/api/v1/nodes", `{"metadata":{"name":"node"}}`)
 
@@ -132,6 +139,7 @@ func TestKubernetes(t *testing.T) {
 	s.step("no conditions, an address in two slices, a host name")
 	k.addSlice("web", "names", "FQDN", 80, "web.example.com")
 	k.addSlice("web", "twin", "IPv4", 80, servers+"11", servers+"12")
+
 	const pool = "11:80=1 12:80=1"
 	s.awaitPool("web", pool)
 	s.awaitReport("web", "no error\nlisted 2.\n"+`slice "names": expected an IP address`)
@@ -148,6 +156,7 @@ func TestKubernetes(t *testing.T) {
 	s.step("many")
 	k.addSlice("many", "one", "IPv4", 80, servers+"11")
 	s.awaitPool("many", "11:80=1")
+
 	for first := 0; first < crowd; first += 125 {
 		addresses := make([]string, 125)
 		port := 0
@@ -156,6 +165,7 @@ func TestKubernetes(t *testing.T) {
 		}
 		k.addSlice("many", fmt.Sprint("many", first), "IPv4", port, addresses...)
 	}
+
 	s.quickAmongMany(func(weight int) {
 		k.do("PATCH", slicesAt+"/one", `{"endpoints":[{"addresses":["%s11"],"conditions":{"ready":%t}}]}`,
 			servers, weight > 0)

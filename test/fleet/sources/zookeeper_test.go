@@ -96,8 +96,10 @@ func instance(address string, port, weight int) string {
 
 func TestZooKeeper(t *testing.T) {
 	t.Parallel()
+
 	folder := t.TempDir()
 	modules := installed(t, "dubbo")
+
 	source := func(settings string) string { // the resolver refuses a name in .onion without asking any server
 		return "zookeeper {\n hosts gone.onion. " + zooKeeperAt + "\n " + settings + "\n }"
 	}
@@ -105,6 +107,7 @@ func TestZooKeeper(t *testing.T) {
 		block{"shop", source("interface Shop\n application shop\n version 1"), checked},
 		block{"secret", source("application secret\n user drover\n password_file " + write(t, folder, "password", "wrong")), checked},
 		block{"many", source("interface Many\n application many"), anyPort})
+
 	s.awaitReport("shop", "gone.onion.:2181: ")
 	s.awaitReport("shop", zooKeeperAt+": connect: connection refused")
 	z := startZooKeeper(s)
@@ -118,10 +121,12 @@ func TestZooKeeper(t *testing.T) {
 	nodes := []string{z.register("Shop", provider(11, "version=1&weight=7")), z.register("Shop", provider(12, "version=1&disabled=true&enabled=true"))}
 	z.register("Shop", strings.Replace(provider(12, "version=2"), "8080", "80", 1))
 	z.create("/services/shop/bad", "{", everyone)
+
 	cold := z.register("Shop", provider(13, fmt.Sprint("version=1&weight=4&warmup=40000000&timestamp=", time.Now().UnixMilli()-25000000)))
 	s.awaitPool("shop", "11:8080=7 12:8080=0 13:8080=2")
 	s.awaitReport("shop", `"bad": expected an instance in JSON`)
 	nodes = append(nodes, cold, z.register("Shop", provider(13, fmt.Sprint("version=1&weight=50&warmup=3000&timestamp=", time.Now().UnixMilli()))))
+
 	const pool = "11:8080=7 12:8080=0 13:8080=50"
 	s.awaitPool("shop", pool)
 
@@ -146,6 +151,7 @@ func TestZooKeeper(t *testing.T) {
 	for _, node := range append([]string{"/services/shop/" + servers + "11:50051"}, nodes...) {
 		must.NoError(t, z.client.Delete(node, -1))
 	}
+
 	s.awaitReport("shop", "held "+servers+"13")
 
 	s.step("frozen, and then back without its data")
@@ -170,23 +176,29 @@ func callThroughVIP(z *zooKeeper, modules string) {
 	}
 	s.step("a provider with the VIP on lo names it as its address")
 	s.run("rs3", "ip", "address", "add", vip+"/32", "dev", "lo")
+
 	var providers []*peer
 	var pool []string
+
 	for _, name := range lab.Servers {
 		providers = append(providers, s.start(name, node("provider.js", name)...))
 	}
+
 	for _, p := range providers {
 		s.await("timestamp=", p.output)
 		text := strings.TrimSpace(p.output())
 		z.register("org.example.Greeter", text+"&warmup=0")
 		pool = append(pool, strings.TrimPrefix(strings.Split(text, "/")[2], servers)+"=100")
 	}
+
 	s.await("VIP", func() string {
 		_, reason, _ := strings.Cut(s.report("greeter"), "refused "+vip)
 		return reason
 	})
+
 	s.run("rs3", "ip", "address", "del", vip+"/32", "dev", "lo")
 	s.awaitPool("greeter", pool[0]+" "+pool[1])
+
 	call := func(want ...string) {
 		s.t.Helper()
 		got := strings.Fields(s.run(lab.Client, node("consumer.js", s.service("greeter"), "2")...))
@@ -195,6 +207,7 @@ func callThroughVIP(z *zooKeeper, modules string) {
 			s.t.Errorf("the consumers' calls went to %q, not %q", got, want)
 		}
 	}
+
 	s.step("all calls of a consumer go to one provider")
 	call("rs1", "rs2")
 

@@ -36,6 +36,7 @@ func TestSlowImportedLaravel(t *testing.T) {
 	if got := fmt.Sprint(home.Header["X-Frame-Options"], home.Header["X-Powered-By"]); got != "[SAMEORIGIN] []" {
 		t.Errorf("headers: got %s", got)
 	}
+
 	b.get("/sheep/a%20b?page=2").is(200, `^a b, page 2, at http://example.com/sheep/a%20b from 192.0.2.1$`)
 	b.get("/index.php/sheep/a").is(200, "^a, page")
 	b.get("/old").is(302, "^"+origin+"/sheep/new")

@@ -41,17 +41,21 @@ func TestSlowCacheSuite(t *testing.T) {
 
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
 	defer cancel()
+
 	suite := exec.CommandContext(ctx, "node", "--no-warnings", "run.mjs", unpack(t))
 	suite.Stderr = os.Stderr
 	in, err := suite.StdinPipe()
 	must.NoError(t, err)
+
 	out, err := suite.StdoutPipe()
 	must.NoError(t, err)
 	must.NoError(t, suite.Start())
+
 	lines := bufio.NewScanner(out)
 	if !lines.Scan() {
 		t.Fatal("the suite's server does not start: ", suite.Wait())
 	}
+
 	fmt.Fprintln(in, startProxy(t, lines.Text()))
 
 	passed, total := map[string]int{}, map[string]int{}
@@ -74,6 +78,7 @@ func TestSlowCacheSuite(t *testing.T) {
 			t.Logf("%s: %s", test.ID, test.Result)
 		}
 	}
+
 	must.NoError(t, suite.Wait())
 	t.Logf("passed: %d of %d required, %d of %d optimal",
 		passed["required"], total["required"], passed["optimal"], total["optimal"])

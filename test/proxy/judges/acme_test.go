@@ -33,10 +33,12 @@ func newNode(t *testing.T, settings, names string, httpPort, tlsPort int) *node 
 	folder, err := os.MkdirTemp("", "acme") // short, for the socket
 	must(t, err)
 	t.Cleanup(func() { os.RemoveAll(folder) })
+
 	listen := fmt.Sprintf("listen %s tls\n", local(tlsPort))
 	if httpPort != 0 {
 		listen += fmt.Sprintf("listen %s\n", local(httpPort))
 	}
+
 	must(t, os.WriteFile(filepath.Join(folder, "conf"), fmt.Appendf(nil,
 		"drover {\nproxy {\n%s}\nsite %s {\n%scertificate auto\nredirect https://www.example\ndeny all\nstatus 200\n}\n}\n", settings, names, listen), 0o600))
 	return &node{t: t, folder: folder, tlsPort: tlsPort}
@@ -82,17 +84,21 @@ func (n *node) awaitProblems(want string) {
 
 func TestACMEOneNode(t *testing.T) {
 	t.Parallel()
+
 	ca := startPebble(t, 14000, 90*24*time.Hour)
 	n := newNode(t, ca.block(ca.caFile), "blocked.example www.example example.test *.example", ca.httpPort, 14009).start()
 	first := ca.await(n.tlsPort, "www.example")
+
 	ca.await(n.tlsPort, "example.test")
 	n.awaitProblems("[{proxy_certificate_missing} {proxy_name_uncovered}]")
 	if ca.serial(n.tlsPort, "other.example") != "" {
 		t.Error("a client has made the proxy order a certificate")
 	}
+
 	out, err := n.command("certificates").Output()
 	must(t, err)
 	t.Logf("\n%s", out)
+
 	for _, want := range []string{"www.example valid 89d ECDSA P-256 auto, renews in 59d", "blocked.example missing auto, retries in", "forbidden by policy"} {
 		if !strings.Contains(strings.Join(strings.Fields(string(out)), " "), want) {
 			t.Errorf("the list lacks %q", want)
@@ -103,6 +109,7 @@ func TestACMEOneNode(t *testing.T) {
 	if got := ca.serial(n.start().tlsPort, "www.example"); got != first {
 		t.Errorf("after a restart: got serial %q, want %s", got, first)
 	}
+
 	ca.expectIssued(2)
 }
 
@@ -117,17 +124,21 @@ func TestACMERenewsWithOnlyTLS(t *testing.T) {
 // The authority only reaches the node "front", which can't order. Two others race for each name.
 func TestACMESeveralNodes(t *testing.T) {
 	t.Parallel()
+
 	const names = "a.example b.example c.example"
 	ca, key := startPebble(t, 14020, 90*24*time.Hour), filepath.Join(t.TempDir(), "proxy.key")
 	must(t, exec.Command(os.Getenv("DROVER"), "proxy", "key", key).Run())
+
 	member := func(i, httpPort int, caFile string) *node {
 		peers := fmt.Sprintf("peers {\nlisten %s\nnode %s %s %s %s\nkey_file %s\n}\n", local(14030+i), local(14030), local(14031), local(14032), local(14033), key)
 		return newNode(t, ca.block(caFile)+peers, names, httpPort, 14040+i)
 	}
+
 	front := member(0, ca.httpPort, loopbackCertificate(t)).start()
 	nodes := []*node{front, member(1, 14051, ca.caFile).start(), member(2, 14052, ca.caFile).start()}
 	agree := func() {
 		t.Helper()
+
 		for name := range strings.FieldsSeq(names) {
 			for _, n := range nodes {
 				if got, want := ca.await(n.tlsPort, name), ca.await(front.tlsPort, name); got != want {
@@ -135,8 +146,10 @@ func TestACMESeveralNodes(t *testing.T) {
 				}
 			}
 		}
+
 		ca.expectIssued(3)
 	}
+
 	agree()
 	front.awaitProblems("[{proxy_peer_fails}]")
 
@@ -148,6 +161,7 @@ func TestACMESeveralNodes(t *testing.T) {
 // The validation is held up until the successor has the sockets.
 func TestACMEUpgradeDuringOrder(t *testing.T) {
 	t.Parallel()
+
 	ca := startPebble(t, 14060, 90*24*time.Hour)
 	arrived, upgraded := make(chan struct{}), make(chan struct{})
 	arrive, relay := sync.OnceFunc(func() { close(arrived) }), httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: local(14068)})
@@ -159,21 +173,26 @@ func TestACMEUpgradeDuringOrder(t *testing.T) {
 		case <-r.Context().Done():
 		}
 	})}
+
 	go func() { _ = vip.ListenAndServe() }()
 	defer vip.Close()
+
 	n := newNode(t, ca.block(ca.caFile), "www.example", 14068, 14069).start()
 	select {
 	case <-arrived:
 	case <-time.After(time.Minute):
 		t.Fatal("no validation has arrived")
 	}
+
 	must(t, n.command("upgrade").Run())
 	next, err := n.status()
 	must(t, err)
 	if next.PID <= 1 || next.PID == n.cmd.Process.Pid {
 		t.Fatalf("the successor has PID %d", next.PID)
 	}
+
 	t.Cleanup(func() { _ = syscall.Kill(next.PID, syscall.SIGKILL) })
+
 	close(upgraded)
 
 	ca.await(n.tlsPort, "www.example")
@@ -185,14 +204,17 @@ func TestACMEUpgradeDuringOrder(t *testing.T) {
 
 func TestACMERevoked(t *testing.T) {
 	t.Parallel()
+
 	p := startPebble(t, 14100, 90*24*time.Hour)
 	n := newNode(t, p.block(p.caFile), "www.example", p.httpPort, p.tlsPort).start()
 	first := p.await(p.tlsPort, "www.example")
+
 	var record struct{ PEM string }
 	eventually(t, "the certificate is stored", func() bool {
 		text, _ := os.ReadFile(filepath.Join(n.folder, "certificates", "www.example.json"))
 		return json.Unmarshal(text, &record) == nil && record.PEM != ""
 	})
+
 	pair, err := tls.X509KeyPair([]byte(record.PEM), []byte(record.PEM))
 	must(t, err)
 	owner := acme.Client{DirectoryURL: "https://" + local(p.port) + "/dir", HTTPClient: p.client}

@@ -43,6 +43,7 @@ func h2spec(t *testing.T, sections ...string) (cases int, failed map[string]stri
 	if err != nil {
 		t.Fatalf("%v: %s", err, output)
 	}
+
 	var report struct {
 		Cases []struct {
 			Section  string     `xml:"package,attr"`
@@ -50,6 +51,7 @@ func h2spec(t *testing.T, sections ...string) (cases int, failed map[string]stri
 			Problems []struct{} `xml:",any"` // a failure, an error or a skip
 		} `xml:"testsuite>testcase"`
 	}
+
 	must(t, xml.Unmarshal(text, &report))
 	failed = map[string]string{}
 	for _, c := range report.Cases {
@@ -57,21 +59,25 @@ func h2spec(t *testing.T, sections ...string) (cases int, failed map[string]stri
 			failed[c.Name] = c.Section
 		}
 	}
+
 	return len(report.Cases), failed
 }
 
 func TestH2spec(t *testing.T) {
 	t.Parallel()
+
 	serve(t, 9000, func(w http.ResponseWriter, r *http.Request) {
 		_, _ = io.Copy(io.Discard, r.Body)
 		fmt.Fprint(w, strings.Repeat("page ", 200))
 	})
+
 	startProxy(t, 8000, 9000, "http1")
 	cases, failed := h2spec(t)
 	t.Logf("%d of %d passed", cases-len(failed), cases)
 	if cases != 145 {
 		t.Errorf("h2spec ran %d cases, want 145", cases)
 	}
+
 	for name, section := range failed {
 		// Some cases race with the response, or with the close of the connection, so each may try again.
 		for try := 0; engine != "standard" || !knownFailures[name]; try++ {
@@ -79,6 +85,7 @@ func TestH2spec(t *testing.T) {
 				t.Errorf("%s: %s", section, name)
 				break
 			}
+
 			if ran, again := h2spec(t, section); ran > 0 && again[name] == "" {
 				break
 			}
@@ -88,14 +95,17 @@ func TestH2spec(t *testing.T) {
 
 func TestGRPCInterop(t *testing.T) {
 	t.Parallel()
+
 	start(t, 9100, exec.Command(tool("server"), "-port", "9100"))
 	startProxy(t, 8100, 9100, "http2")
+
 	for _, name := range strings.Fields(`empty_unary large_unary client_streaming server_streaming ping_pong empty_stream
 		timeout_on_sleeping_server cancel_after_begin cancel_after_first_response status_code_and_message
 		special_status_message custom_metadata unimplemented_method unimplemented_service`) {
 		t.Run(name, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
+
 			client := exec.CommandContext(ctx, tool("client"), "-server_host", "127.0.0.1", "-server_port", "8100", "-test_case", name)
 			if output, err := client.CombinedOutput(); err != nil {
 				t.Errorf("%v: %s", err, output)
@@ -110,7 +120,9 @@ func echo(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	defer conn.CloseNow()
+
 	conn.SetReadLimit(-1)
+
 	for {
 		kind, message, err := conn.Read(r.Context())
 		if err != nil || conn.Write(r.Context(), kind, message) != nil {
@@ -121,8 +133,10 @@ func echo(w http.ResponseWriter, r *http.Request) {
 
 func TestWebSocket(t *testing.T) {
 	t.Parallel()
+
 	serve(t, 9200, echo)
 	startProxy(t, 8200, 9200, "http1")
+
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}}}
 	for url, compression := range map[string]websocket.CompressionMode{
 		"ws://127.0.0.1:8200/": websocket.CompressionContextTakeover, "wss://127.0.0.1:8201/": websocket.CompressionDisabled,
@@ -130,13 +144,17 @@ func TestWebSocket(t *testing.T) {
 		t.Run(url, func(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 			defer cancel()
+
 			conn, _, err := websocket.Dial(ctx, url, &websocket.DialOptions{HTTPClient: client, Subprotocols: []string{"echo"}, CompressionMode: compression})
 			must(t, err)
 			defer conn.CloseNow()
+
 			if got := conn.Subprotocol(); got != "echo" {
 				t.Errorf("subprotocol %q", got)
 			}
+
 			conn.SetReadLimit(-1)
+
 			for _, size := range []int{0, 1, 125, 126, 65535, 65536, 4 << 20} {
 				message := bytes.Repeat([]byte("drover"), size/6+1)[:size]
 				must(t, conn.Write(ctx, websocket.MessageBinary, message))
@@ -146,6 +164,7 @@ func TestWebSocket(t *testing.T) {
 					t.Errorf("sent %d bytes, and got %d others", size, len(got))
 				}
 			}
+
 			must(t, conn.Ping(conn.CloseRead(ctx)))
 			must(t, conn.Close(websocket.StatusNormalClosure, "done"))
 		})

@@ -27,6 +27,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(inside) != "" {
 		os.Exit(m.Run())
 	}
+
 	runtime.LockOSThread() // Pdeathsig goes by the thread
 	cmd := exec.Command("sh", append([]string{"-c", `ip link set lo up && exec "$@"`, "sh"}, os.Args...)...)
 	cmd.Env = append(os.Environ(), inside+"=1", "NO_PROXY=*")
@@ -43,6 +44,7 @@ func tool(name string) string { return filepath.Join(os.Getenv("JUDGES"), name) 
 // start runs a server until the test ends, and waits for its port.
 func start(t *testing.T, port int, cmd *exec.Cmd) {
 	t.Helper()
+
 	var output bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &output, &output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
@@ -54,12 +56,14 @@ func start(t *testing.T, port int, cmd *exec.Cmd) {
 			t.Logf("%s:\n%s", cmd, &output)
 		}
 	})
+
 	for deadline := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
 		conn, err := net.Dial("tcp", fmt.Sprint("127.0.0.1:", port))
 		if err == nil {
 			conn.Close()
 			return
 		}
+
 		if time.Now().After(deadline) {
 			t.Fatal(err)
 		}
@@ -69,9 +73,11 @@ func start(t *testing.T, port int, cmd *exec.Cmd) {
 // startProxy serves plain text on port, and TLS on the next one, from one server.
 func startProxy(t *testing.T, port, server int, protocol string) {
 	t.Helper()
+
 	folder := t.TempDir()
 	config, certificate := filepath.Join(folder, "proxy.conf"), filepath.Join(folder, "site.pem")
 	must(t, os.WriteFile(certificate, selfSigned(t), 0o600))
+
 	must(t, os.WriteFile(config, fmt.Appendf(nil, `drover {
     proxy {
         http_engine %s
@@ -88,6 +94,7 @@ func startProxy(t *testing.T, port, server int, protocol string) {
     }
 }
 `, engine, protocol, server, port, port+1, certificate), 0o600))
+
 	cmd := exec.Command(os.Getenv("DROVER"), "proxy", "-f", config, "--state", folder)
 	cmd.Env = append(os.Environ(), "DROVER_RUN="+folder)
 	start(t, port+1, cmd)
@@ -102,6 +109,7 @@ func selfSigned(t *testing.T) []byte {
 	template := &x509.Certificate{DNSNames: []string{"example.com"}, NotBefore: time.Now(), NotAfter: time.Now().AddDate(1, 0, 0)}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	must(t, err)
+
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	must(t, err)
 	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}),

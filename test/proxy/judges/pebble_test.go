@@ -35,10 +35,12 @@ func startPebble(t *testing.T, port int, lifetime time.Duration) *pebble {
 	dns, config := local(port+2), filepath.Join(folder, "pebble.json")
 	start(t, port+2, exec.Command(tool("pebble-challtestsrv"), "-dnsserver", dns, "-management", local(port+3),
 		"-defaultIPv6=", "-http01=", "-https01=", "-tlsalpn01=", "-doh="))
+
 	must(t, os.WriteFile(config, fmt.Appendf(nil, `{"pebble": {
 		"listenAddress": %q, "managementListenAddress": %q, "certificate": %q, "privateKey": %[3]q, "httpPort": %d, "tlsPort": %d,
 		"domainBlocklist": ["blocked.example"], "retryAfter": {"authz": 1, "order": 1}, "keyAlgorithm": "ecdsa",
 		"profiles": {"default": {"validityPeriod": %.0f}}}}`, local(port), local(port+1), p.caFile, p.httpPort, p.tlsPort, lifetime.Seconds()), 0o600))
+
 	cmd := exec.Command("sh", "-c", `exec "$@" >"$0"`, p.log, tool("pebble"), "-config", config, "-dnsserver", dns)
 	cmd.Env = append(os.Environ(), "PEBBLE_VA_NOSLEEP=1", "PEBBLE_AUTHZREUSE=0")
 	start(t, port, cmd)
@@ -52,10 +54,12 @@ func startPebble(t *testing.T, port int, lifetime time.Duration) *pebble {
 			return false
 		}
 		defer r.Body.Close()
+
 		root, _ := io.ReadAll(r.Body)
 		p.roots = x509.NewCertPool()
 		return p.roots.AppendCertsFromPEM(root)
 	})
+
 	return p
 }
 
@@ -94,11 +98,13 @@ func loopbackCertificate(t *testing.T) string {
 	template := &x509.Certificate{IPAddresses: []net.IP{{127, 0, 0, 1}}, NotBefore: time.Now(), NotAfter: time.Now().AddDate(0, 0, 1)}
 	certificate, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
 	must(t, err)
+
 	private, err := x509.MarshalPKCS8PrivateKey(key)
 	must(t, err)
 	path := filepath.Join(t.TempDir(), "loopback.pem")
 	must(t, os.WriteFile(path, append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}),
 		pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...), 0o600))
+
 	return path
 }
 

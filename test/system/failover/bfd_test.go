@@ -28,6 +28,7 @@ func TestBFD(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			t.Parallel()
+
 			d := newDuo(t)
 			files := map[string]string{}
 			for i, n := range []string{high, low} {
@@ -45,6 +46,7 @@ func TestBFD(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
+
 			const ofHigh, ofLow = "192.0.2.101", "192.0.2.102"
 			both := func(up bool, when string) {
 				t.Helper()
@@ -52,6 +54,7 @@ func TestBFD(t *testing.T) {
 				d.wants(ofHigh, want[0], when)
 				d.wants(ofLow, want[1], when)
 			}
+
 			d.run(high, c.who[0], files[high])
 			d.run(low, c.who[1], files[low])
 			both(true, "both have come")

@@ -55,13 +55,16 @@ virtual_server 192.0.2.100 3306 {
 // may be reset.
 func TestSlowHandoverOfWriterVIP(t *testing.T) {
 	tier.Slow(t)
+
 	file := filepath.Join(t.TempDir(), "keepalived.conf")
 	must.NoError(t, os.WriteFile(file, []byte(writerDirector), 0o644))
+
 	p := &pair{system.NewCluster(t, lab.Config{Mode: lab.DR, Family: lab.V4, Directors: 2, OwnVRRP: true, Keepalived: file}), t}
 	for _, node := range lab.Directors {
 		p.holdWriterVIP(node)
 		p.answerWithName(node)
 	}
+
 	p.awaitSync()
 	eventually(t, limit, func() string {
 		if !strings.Contains(p.Run(p.first(), "ip route get 192.0.2.100"), "src 192.0.2.1 ") || !strings.Contains(p.Run(p.first(), "drover vrrp"), "MASTER") {
@@ -74,6 +77,7 @@ func TestSlowHandoverOfWriterVIP(t *testing.T) {
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	defer stop()
+
 	var round atomic.Int64
 	var served [3]atomic.Int64 // for each client, a round in which one of its successful sessions began
 	for i, node := range []string{lab.Directors[0], lab.Directors[1], lab.Client} {
@@ -90,6 +94,7 @@ func TestSlowHandoverOfWriterVIP(t *testing.T) {
 			}
 		})
 	}
+
 	allServed := func() {
 		n := round.Add(1)
 		eventually(t, limit, func() string {
@@ -99,7 +104,9 @@ func TestSlowHandoverOfWriterVIP(t *testing.T) {
 			return ""
 		})
 	}
+
 	allServed()
+
 	for range 2 { // the second time, each director has seen the other's MAC for the VIP
 		p.Run(p.first(), "drover failover site")
 		allServed()

@@ -76,10 +76,12 @@ func (p *pair) keepAsking(f lab.Family) (a *asked, end func()) {
 func TestSlowDisabledServerAfterTakeover(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	p := newPair(t, lab.DR, steadyRouters)
 	first, other := lab.Directors[0], lab.Directors[1]
 	server := p.Topology.Addr("rs1", lab.V4).String()
 	p.Run(first, "drover server disable "+server+" --reason repair")
+
 	eventually(t, limit, func() string { // the command does not wait for the peer
 		if out, err := p.Try(other, "drover status"); !strings.Contains(out, "disabled by root on ") {
 			return fmt.Sprintf("%s has not received the override: %v\n%s", other, err, out)
@@ -89,6 +91,7 @@ func TestSlowDisabledServerAfterTakeover(t *testing.T) {
 
 	load, end := p.keepAsking(lab.V4)
 	t.Cleanup(end)
+
 	more := func(when string) {
 		t.Helper()
 
@@ -100,6 +103,7 @@ func TestSlowDisabledServerAfterTakeover(t *testing.T) {
 			return ""
 		})
 	}
+
 	more("before the takeover")
 	p.powerOff()
 	p.master(other)
@@ -118,9 +122,11 @@ func TestSlowDisabledServerAfterTakeover(t *testing.T) {
 		}
 		return ""
 	})
+
 	p.powerOn()
 	p.master(first)
 	more("when the first is back")
+
 	before := load.by("rs1")
 	eventually(t, limit, func() string { // a client port that is used again goes to the server that it had
 		if load.by("rs1") == before {
@@ -128,7 +134,9 @@ func TestSlowDisabledServerAfterTakeover(t *testing.T) {
 		}
 		return ""
 	})
+
 	end()
+
 	// A connection that began in the last moment before a change of MASTER may be lost: one of each client, twice.
 	if len(load.failed) > 2*askers {
 		t.Errorf("%d requests failed, the first with %v", len(load.failed), load.failed[0])

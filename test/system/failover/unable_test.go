@@ -19,14 +19,17 @@ import (
 func TestSlowUnableDirectorGivesWay(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
+
 	cfg := lab.Config{Family: lab.V4, Mode: lab.DR, Directors: 2, OwnVRRP: true, Keepalived: filepath.Join(t.TempDir(), "keepalived.conf")}
 	const router = "vrrp_instance VI {\ninterface eth0\nvirtual_router_id 51\nversion 3\nadvert_int 1\n" +
 		"@director1 priority 150\n@director2 priority 100\n@director2 nopreempt\nvirtual_ipaddress {\n192.0.2.100\n}\n}\n"
 	if err := os.WriteFile(cfg.Keepalived, []byte(router+poolOf(cfg, lab.V4, "", 1)), 0o644); err != nil {
 		t.Fatal(err)
 	}
+
 	p := &pair{system.NewCluster(t, cfg), t}
 	first, second := lab.Directors[0], lab.Directors[1]
+
 	want := func(director, jq, value string) {
 		t.Helper()
 
@@ -38,6 +41,7 @@ func TestSlowUnableDirectorGivesWay(t *testing.T) {
 			return ""
 		})
 	}
+
 	serves := func(director string) {
 		t.Helper()
 
@@ -49,6 +53,7 @@ func TestSlowUnableDirectorGivesWay(t *testing.T) {
 			return ""
 		})
 	}
+
 	// Without the pin of its program, a hook can't be attached again.
 	pins := func(director, script string) {
 		t.Helper()
@@ -57,6 +62,7 @@ func TestSlowUnableDirectorGivesWay(t *testing.T) {
 			t.Fatalf("%v: %s", err, out)
 		}
 	}
+
 	const breakIt = "mv program_drover_tc program_away && { tc qdisc del dev eth0 clsact || rm hook_in_*; }"
 	const standing = `[.vrrp[0] | .state, .priority] + [.verdict.problems[]?.code | select(. == "hook_lost")]`
 

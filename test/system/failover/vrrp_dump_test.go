@@ -42,9 +42,11 @@ func TestDumps(t *testing.T) {
 	written := func(who string) (json, stats, data string) {
 		d.run(high, who, file)
 		d.wants("192.0.2.103", high, who)
+
 		for _, vip := range []string{"192.0.2.101", "192.0.2.104", "2001:db8::100"} {
 			d.wants(vip, high, who)
 		}
+
 		to := d.runs[high].Process.Pid
 		if who == "keepalived" {
 			pid, err := os.ReadFile(filepath.Join(d.folder, "high.vrrp"))
@@ -53,6 +55,7 @@ func TestDumps(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
+
 		read := func(name string, s unix.Signal) string {
 			path := filepath.Join(d.folder, name)
 			_ = os.Remove(path)
@@ -74,6 +77,7 @@ func TestDumps(t *testing.T) {
 			_ = os.Remove(path)
 			return strings.TrimSpace(volatile.ReplaceAllString(strings.ReplaceAll(string(text), `\/`, "/"), "…")) // JSON has both forms
 		}
+
 		json = read("keepalived.json", 36)
 		stats = read("keepalived.stats", unix.SIGUSR2)
 		data = read("keepalived.data", unix.SIGUSR1)

@@ -98,6 +98,7 @@ func TestBusyFolders(t *testing.T) {
 	s := newSite(t, false)
 	s.configure(func(c *backup.Config) { c.Exclude = append(c.Exclude, s.path(www+"/*/cache")) })
 	s.sh(www, "mkdir -p a/cache/page a/b/cache/page sessions")
+
 	id := s.script("full")
 	folders := s.sh("site/my backups", `tr '\0' '\n' <"$1/folders"`, id)
 	if !strings.Contains(folders, "a/b/cache/page") || strings.Contains(folders, "a/cache") {
@@ -113,9 +114,11 @@ func TestBusyFolders(t *testing.T) {
 		s.sh("site", "touch stop")
 		<-done
 	}()
+
 	for range 6 {
 		s.script("incremental")
 	}
+
 	s.script("restore", s.path("site/new"))
 }
 

@@ -91,6 +91,7 @@ func newSite(t *testing.T, withDatabase bool) *site {
 	t.Parallel()
 	need.Root(t)
 	need.Programs(t, "zstd", "age", "setfacl", "rsync")
+
 	if !onMySQL {
 		need.Programs(t, "mariadb", "mariadb-backup", "mbstream")
 	}

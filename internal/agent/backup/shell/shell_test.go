@@ -70,6 +70,7 @@ func TestDrovers(t *testing.T) {
 
 func TestSlowRenamedAndDamaged(t *testing.T) {
 	tier.Slow(t)
+
 	s := newSite(t, false)
 	s.sh(www, week[0].files+"; mkdir a/c")
 	s.script("full")
@@ -91,5 +92,6 @@ func TestSlowRenamedAndDamaged(t *testing.T) {
 	if out := s.script("incremental"); !strings.Contains(out, "no good base") || !strings.HasSuffix(out, "-full") {
 		t.Errorf("without a good base:\n%s", out)
 	}
+
 	s.restores()
 }

@@ -19,11 +19,13 @@ func TestDeposedOriginKeepsItsFiles(t *testing.T) {
 	must.NoError(t, old.Meet(from))
 	must.NoError(t, old.Forget(from, []string{"upload"}))
 	commit(t, fetch(t, next, old))
+
 	wanted, err := old.Wanted(from)
 	must.NoError(t, err)
 	if len(wanted) != 1 {
 		t.Fatalf("it asks for %q, want the upload, although that is a third of the tree", wanted)
 	}
+
 	must.NoError(t, old.Rejoined(from)) // too early
 	d, err := old.Expect(from, []Offer{{Path: "upload"}})
 	must.NoError(t, err)
