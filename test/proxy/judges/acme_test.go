@@ -126,11 +126,13 @@ func TestACMESeveralNodes(t *testing.T) {
 	t.Parallel()
 
 	const names = "a.example b.example c.example"
-	ca, key := startPebble(t, 14020, 90*24*time.Hour), filepath.Join(t.TempDir(), "proxy.key")
+	ca := startPebble(t, 14020, 90*24*time.Hour)
+	key := filepath.Join(t.TempDir(), "proxy.key")
 	must(t, exec.Command(os.Getenv("DROVER"), "proxy", "key", key).Run())
 
 	member := func(i, httpPort int, caFile string) *node {
-		peers := fmt.Sprintf("peers {\nlisten %s\nnode %s %s %s %s\nkey_file %s\n}\n", local(14030+i), local(14030), local(14031), local(14032), local(14033), key)
+		peers := fmt.Sprintf("peers {\nlisten %s\nnode %s %s %s %s\nkey_file %s\n}\n",
+			local(14030+i), local(14030), local(14031), local(14032), local(14033), key)
 		return newNode(t, ca.block(caFile)+peers, names, httpPort, 14040+i)
 	}
 
@@ -163,8 +165,11 @@ func TestACMEUpgradeDuringOrder(t *testing.T) {
 	t.Parallel()
 
 	ca := startPebble(t, 14060, 90*24*time.Hour)
-	arrived, upgraded := make(chan struct{}), make(chan struct{})
-	arrive, relay := sync.OnceFunc(func() { close(arrived) }), httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: local(14068)})
+	arrived := make(chan struct{})
+
+	upgraded := make(chan struct{})
+	arrive := sync.OnceFunc(func() { close(arrived) })
+	relay := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: local(14068)})
 	vip := &http.Server{Addr: local(ca.httpPort), Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		arrive()
 		select {

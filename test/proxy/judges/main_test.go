@@ -31,7 +31,8 @@ func TestMain(m *testing.M) {
 	runtime.LockOSThread() // Pdeathsig goes by the thread
 	cmd := exec.Command("sh", append([]string{"-c", `ip link set lo up && exec "$@"`, "sh"}, os.Args...)...)
 	cmd.Env = append(os.Environ(), inside+"=1", "NO_PROXY=*")
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
 	cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: syscall.CLONE_NEWNET, Pdeathsig: syscall.SIGKILL}
 	if err := cmd.Run(); err != nil {
 		fmt.Fprintln(os.Stderr, "run the tests in a network namespace (needs root):", err)
@@ -46,7 +47,8 @@ func start(t *testing.T, port int, cmd *exec.Cmd) {
 	t.Helper()
 
 	var output bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &output, &output
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	must(t, cmd.Start())
 	t.Cleanup(func() {
@@ -75,7 +77,8 @@ func startProxy(t *testing.T, port, server int, protocol string) {
 	t.Helper()
 
 	folder := t.TempDir()
-	config, certificate := filepath.Join(folder, "proxy.conf"), filepath.Join(folder, "site.pem")
+	config := filepath.Join(folder, "proxy.conf")
+	certificate := filepath.Join(folder, "site.pem")
 	must(t, os.WriteFile(certificate, selfSigned(t), 0o600))
 
 	must(t, os.WriteFile(config, fmt.Appendf(nil, `drover {

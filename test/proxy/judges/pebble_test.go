@@ -32,7 +32,8 @@ type pebble struct {
 func startPebble(t *testing.T, port int, lifetime time.Duration) *pebble {
 	folder := t.TempDir()
 	p := &pebble{t: t, port: port, httpPort: port + 4, tlsPort: port + 5, caFile: loopbackCertificate(t), log: filepath.Join(folder, "log")}
-	dns, config := local(port+2), filepath.Join(folder, "pebble.json")
+	dns := local(port + 2)
+	config := filepath.Join(folder, "pebble.json")
 	start(t, port+2, exec.Command(tool("pebble-challtestsrv"), "-dnsserver", dns, "-management", local(port+3),
 		"-defaultIPv6=", "-http01=", "-https01=", "-tlsalpn01=", "-doh="))
 
@@ -65,7 +66,8 @@ func startPebble(t *testing.T, port int, lifetime time.Duration) *pebble {
 
 // block returns the acme block. With another file than p.caFile, a proxy can't order.
 func (p *pebble) block(caFile string) string {
-	return fmt.Sprintf("acme {\ndirectory https://%s/dir\nemail admin@example.com\nca_file %s\n}\n", local(p.port), caFile)
+	return fmt.Sprintf("acme {\ndirectory https://%s/dir\nemail admin@example.com\nca_file %s\n}\n",
+		local(p.port), caFile)
 }
 
 func (p *pebble) expectIssued(want int) {
@@ -75,7 +77,8 @@ func (p *pebble) expectIssued(want int) {
 	}
 }
 
-// serial returns the serial number of the certificate that a port serves for a name, or "" unless a client would accept it.
+// serial returns the serial number of the certificate that a port serves for a name, or "" unless a
+// client would accept it.
 func (p *pebble) serial(port int, name string) string {
 	conn, err := tls.Dial("tcp", local(port), &tls.Config{ServerName: name, RootCAs: p.roots})
 	if err != nil {
@@ -87,7 +90,10 @@ func (p *pebble) serial(port int, name string) string {
 
 func (p *pebble) await(port int, name string) (serial string) {
 	p.t.Helper()
-	eventually(p.t, fmt.Sprint("port ", port, " serves ", name), func() bool { serial = p.serial(port, name); return serial != "" })
+	eventually(p.t, fmt.Sprint("port ", port, " serves ", name), func() bool {
+		serial = p.serial(port, name)
+		return serial != ""
+	})
 	return serial
 }
 
