@@ -22,6 +22,10 @@ drover {
     service 192.0.2.100 80
     network 198.51.100.0/24
     file /servers
+    real_server {
+      TCP_CHECK {
+      }
+    }
   }
 }
 `, discoverconf.Part)
