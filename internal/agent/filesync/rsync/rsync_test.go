@@ -52,6 +52,8 @@ func TestReceiverDecides(t *testing.T) {
 // The children of a killed rsync keep its socket open. If the other end is waiting too, this test
 // hangs unless run ends them.
 func TestKilledWhileBothWait(t *testing.T) {
+	need.Programs(t, "rsync")
+
 	up, upWriter := io.Pipe()
 	down, downWriter := io.Pipe()
 	sender := pipes{down, upWriter}
