@@ -74,6 +74,8 @@ func TestKilledWhileBothWait(t *testing.T) {
 
 // A peer can turn a folder into a link after we have offered a file in it.
 func TestSenderStaysInTheTree(t *testing.T) {
+	need.Programs(t, "rsync")
+
 	t.Chdir(t.TempDir())
 	sh(t, "mkdir -p from/d to outside; echo 1 | tee from/d/page outside/secret; ln -s ../outside from/folder; ln -s ../outside/secret from/file; mkfifo from/fifo")
 	here, _ := os.Getwd()
