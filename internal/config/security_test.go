@@ -12,8 +12,8 @@ import (
 	"github.com/drover-lvs/drover/test/need"
 )
 
-// TestScriptSecurity: with enable_script_security a program that root would run and others could
-// change is named, and not used; who is not root may run it.
+// With enable_script_security, root never runs a script that other users can change, and a message names
+// the script. Another user may still run it.
 func TestScriptSecurity(t *testing.T) {
 	folder := t.TempDir()
 	program := filepath.Join(folder, "open", "program")

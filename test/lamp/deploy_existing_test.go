@@ -20,7 +20,7 @@ const guestbook = "http://guests.example.test"
 
 // singleServer sets a LAMP server up as tutorials do: WordPress, and a guestbook with a MyISAM
 // table, a session, a PHP module, a PHP setting, a log folder and a certificate of its own. The
-// guestbook logs in as root, who has a password.
+// guestbook logs in to the database as root, with a password.
 const singleServer = `apt-get update -qq
 apt-get install -qq --no-install-recommends php-bcmath openssl
 echo 'upload_max_filesize = 17M' >/etc/php/$(phpquery -V)/apache2/conf.d/99-own.ini

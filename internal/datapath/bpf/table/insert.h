@@ -115,7 +115,7 @@ __noinline int supersede(__u32 index)
 	return retract(reply.hash, slot_word(reply.hash, slot));
 }
 
-/* publish_reverse returns a spilled NAT connection its second slot, and returns 1 if it has one. */
+/* publish_reverse gives a spilled NAT connection a slot for its replies. It returns 1 on success. */
 __noinline int publish_reverse(__u32 index, __u64 state)
 {
 	struct conn *c = conn_at(index);
