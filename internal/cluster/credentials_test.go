@@ -34,7 +34,7 @@ func connect(t *testing.T, director, agent trust.Credentials) func() error {
 		must.NoError(t, <-done)
 	})
 
-	return func() error { return client.Ask(ctx, "/", 1, new(int)) }
+	return func() error { return client.Call(ctx, "/", 1, new(int)) }
 }
 
 func keyFiles(t *testing.T) (director, agent trust.KeyFile) {

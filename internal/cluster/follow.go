@@ -26,7 +26,7 @@ func (s *Session) Follow(ctx context.Context, name string) iter.Seq[Document] {
 		var newest signed.Version
 		for range s.changes(ctx) {
 			s.mu.Lock()
-			heard := s.heard
+			watched := s.watched
 			fault := cmp.Or(s.away, s.faults[name])
 			s.mu.Unlock()
 
@@ -40,7 +40,7 @@ func (s *Session) Follow(ctx context.Context, name string) iter.Seq[Document] {
 				newest = v
 			}
 
-			if state := fmt.Sprint(newest.Hash, fault); state != last && (heard || newest.Serial > 0) {
+			if state := fmt.Sprint(newest.Hash, fault); state != last && (watched || newest.Serial > 0) {
 				last = state
 				if !yield(s.open(name, newest, fault)) {
 					return
@@ -93,7 +93,7 @@ func (s *Session) watchStore(ctx context.Context) {
 		}
 
 		s.mu.Lock()
-		s.heard = true
+		s.watched = true
 		s.away = state.Err
 		s.faults = faults
 		s.notifyLocked()

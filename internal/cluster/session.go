@@ -42,7 +42,7 @@ type Session struct {
 	view    *view
 	machine Machine          // this one, as the roster last had it
 	err     error            // why done is closed
-	heard   bool             // the watch has yielded
+	watched bool             // the watch has yielded at least once
 	away    error            // the watch's last error
 	faults  map[string]error // by document
 	changed chan struct{}    // closed and replaced at each change

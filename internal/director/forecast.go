@@ -35,8 +35,8 @@ func (r *Running) Reads(file string) bool {
 	return r.Snapshot != nil && sameFile(r.Snapshot.Config, file)
 }
 
-// AskRunning asks the director of this network namespace, whichever release it is.
-func AskRunning(ctx context.Context) Running {
+// QueryRunning asks the director of this network namespace, whichever release it is.
+func QueryRunning(ctx context.Context) Running {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 
@@ -65,7 +65,7 @@ func Foretell(ctx context.Context, c *config.Config, running Running, run bool) 
 	r := plan.Foretell(c, &f, running.Snapshot)
 	if run && r.Harm == plan.Loses && running.Snapshot != nil {
 		// The checks take seconds. What the running director has lost meanwhile is no cost of a restart.
-		if later := AskRunning(ctx).Snapshot; later != nil {
+		if later := QueryRunning(ctx).Snapshot; later != nil {
 			r = plan.Foretell(c, &f, later)
 		}
 	}

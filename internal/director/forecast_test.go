@@ -29,9 +29,9 @@ func fakeDirector(t *testing.T) chan<- string {
 	return answers
 }
 
-func TestAskRunning(t *testing.T) {
+func TestQueryRunning(t *testing.T) {
 	t.Setenv("DROVER_RUN", t.TempDir())
-	if r := AskRunning(t.Context()); r != (Running{}) {
+	if r := QueryRunning(t.Context()); r != (Running{}) {
 		t.Errorf("without a director: %+v", r)
 	}
 
@@ -41,14 +41,14 @@ func TestAskRunning(t *testing.T) {
 	} {
 		answers <- `{"config": "k.conf"}`
 		answers <- metrics
-		r := AskRunning(t.Context())
+		r := QueryRunning(t.Context())
 		if r.Snapshot == nil || r.Snapshot.Config != "k.conf" || r.Version != version || (r.Err == nil) != (version != "") {
 			t.Errorf("%s: got %+v", metrics, r)
 		}
 	}
 
 	answers <- "no JSON"
-	if r := AskRunning(t.Context()); r.Snapshot != nil || r.Err == nil {
+	if r := QueryRunning(t.Context()); r.Snapshot != nil || r.Err == nil {
 		t.Errorf("a wrong answer: %+v", r)
 	}
 }

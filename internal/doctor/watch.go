@@ -60,12 +60,12 @@ type Watch struct {
 }
 
 type vipHistory struct {
-	probedAt time.Time
-	rightAt  time.Time // the last poll at which its owners were not wrong
-	owners   []probe.MAC
-	known    bool // owners is the result of a probe
-	held     bool // at the last poll
-	everHeld bool
+	probedAt  time.Time
+	rightAt   time.Time // the last poll at which its owners were not wrong
+	owners    []probe.MAC
+	known     bool // owners is the result of a probe
+	owned     bool // at the last poll
+	everOwned bool
 }
 
 // NewWatch returns a Watch of the director in the network namespace of the thread that calls Poll.
@@ -219,16 +219,16 @@ func (w *Watch) recall(f *Facts, noProbes bool) {
 
 	for vip, state := range f.vips {
 		h := cmp.Or(w.vips[vip], &vipHistory{})
-		held := f.Host.Holds(vip)
-		if _, probed := f.vipQuery(vip); held != h.held || !probed || noProbes {
-			*h = vipHistory{held: held, everHeld: h.everHeld || held}
+		owned := f.Host.Holds(vip)
+		if _, probed := f.vipQuery(vip); owned != h.owned || !probed || noProbes {
+			*h = vipHistory{owned: owned, everOwned: h.everOwned || owned}
 		}
 
 		if h.known {
 			f.owners[vip] = h.owners
 		}
 
-		state.routed = state.packets && !h.everHeld
+		state.routed = state.packets && !h.everOwned
 		f.vips[vip] = state
 		vips[vip] = h
 	}

@@ -66,7 +66,7 @@ func (w *Watch) dueVIPs(f *Facts) []netip.Addr {
 		h := w.vips[vip]
 		_, probed := f.vipQuery(vip)
 
-		wrong := h.known && h.held == (len(h.owners) > 0)
+		wrong := h.known && h.owned == (len(h.owners) > 0)
 		if !wrong {
 			h.rightAt = f.At
 		}

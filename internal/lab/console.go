@@ -51,7 +51,7 @@ type Console struct {
 func (l *Lab) Consoles(ctx context.Context) (consoles []Console) {
 	for _, h := range l.helpers {
 		if c := h.Console; c.URL != "" {
-			if err := l.askConsole(ctx, &c); err != nil {
+			if err := l.readConsoleSetup(ctx, &c); err != nil {
 				c.Error = err.Error()
 			}
 			consoles = append(consoles, c)
@@ -61,7 +61,7 @@ func (l *Lab) Consoles(ctx context.Context) (consoles []Console) {
 	return consoles
 }
 
-func (l *Lab) askConsole(ctx context.Context, c *Console) error {
+func (l *Lab) readConsoleSetup(ctx context.Context, c *Console) error {
 	args := []string{"drover", "console", "setup", "--json"}
 	if l.Config.LAMP == nil {
 		args = append(args, "--state", l.nodeFile(c.Node, "console"))
@@ -97,7 +97,7 @@ func (l *Lab) startConsoles(ctx context.Context) error {
 	}
 
 	for _, node := range l.Topology.directors {
-		for l.askConsole(ctx, &Console{Node: node}) != nil && ctx.Err() == nil {
+		for l.readConsoleSetup(ctx, &Console{Node: node}) != nil && ctx.Err() == nil {
 			if i := slices.IndexFunc(l.helpers, func(h helper) bool { return !h.Alive() }); i >= 0 {
 				h := l.helpers[i]
 				return fmt.Errorf("start the %s of %s: %s", h.Job, h.Node, l.lastLog(h.Node+"."+h.Job))

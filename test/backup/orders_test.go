@@ -27,7 +27,7 @@ func (d director) ask(key trust.Role, path string, question, answer any) error {
 	defer client.Close()
 
 	client.Timeout = time.Minute
-	return client.Ask(d.t.Context(), path, question, answer)
+	return client.Call(d.t.Context(), path, question, answer)
 }
 
 // offer waits until the agent answers.

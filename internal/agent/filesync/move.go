@@ -31,7 +31,7 @@ func (t *tree) moveOrigin(ctx context.Context, o Order, meter *progress.Meter) (
 		err = t.handOver(ctx, o.Server, meter)
 	default:
 		meter.Begin("waiting for "+was.Origin+" to compare", 0, "")
-		err = t.askOrigin(ctx, was, o.Server)
+		err = t.requestMove(ctx, was, o.Server)
 	}
 
 	if err != nil {
@@ -42,7 +42,7 @@ func (t *tree) moveOrigin(ctx context.Context, o Order, meter *progress.Meter) (
 	return Moved{t.claim(), was, outcomes}, err
 }
 
-func (t *tree) askOrigin(ctx context.Context, claim replica.Claim, to string) error {
+func (t *tree) requestMove(ctx context.Context, claim replica.Claim, to string) error {
 	var c *call
 	l, err := t.link(claim.Origin)
 	if err == nil {

@@ -167,7 +167,7 @@ func (n Newcomer) Join(ctx context.Context, director string, token cluster.Token
 	return func() error {
 		s, err := cluster.Open(n.Folder)
 		if err == nil {
-			err = askDirector(context.WithoutCancel(ctx), s, "/v1/leave", control.None{}, &control.None{})
+			err = callDirector(context.WithoutCancel(ctx), s, "/v1/leave", control.None{}, &control.None{})
 			s.Close()
 		}
 		if err != nil {

@@ -112,7 +112,7 @@ func (m *member) handOverParts(ctx context.Context) error {
 }
 
 func (m *member) signOff(ctx context.Context) error {
-	return askDirector(ctx, m.session, "/v1/leave", control.None{}, &control.None{})
+	return callDirector(ctx, m.session, "/v1/leave", control.None{}, &control.None{})
 }
 
 // retryTimeout outlasts an election, and etcd's pause between two changes of members.

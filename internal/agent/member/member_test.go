@@ -101,7 +101,7 @@ func TestRemovedMachineGetsOnlyTheRoster(t *testing.T) {
 	must.NoError(t, err)
 
 	for _, path := range []string{"/v1/renew", "/v1/etcd-files", "/v1/leave"} {
-		err := askDirector(t.Context(), server.session, path, control.None{}, new(any))
+		err := callDirector(t.Context(), server.session, path, control.None{}, new(any))
 		if err == nil || !strings.Contains(err.Error(), "removed") {
 			t.Errorf("%s: got %v, want a refusal", path, err)
 		}

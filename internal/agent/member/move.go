@@ -66,7 +66,7 @@ func (m *member) findDirector(ctx context.Context, at netip.Addr) (err error) {
 	for _, d := range m.session.Roster().With(cluster.Director) {
 		var roster []byte
 		d.Address = netip.AddrPortFrom(at, d.Address.Port())
-		err = ask(ctx, m.session, d, "/v1/roster", []byte{}, &roster)
+		err = callMember(ctx, m.session, d, "/v1/roster", []byte{}, &roster)
 		if err == nil {
 			return m.session.AcceptRoster(roster)
 		}
@@ -87,7 +87,7 @@ func (m *member) moveSelf(ctx context.Context, request MoveRequest) error {
 
 	if !self.Has(cluster.Director) {
 		var signed []byte
-		if err := askDirector(ctx, m.session, "/v1/move", to, &signed); err != nil {
+		if err := callDirector(ctx, m.session, "/v1/move", to, &signed); err != nil {
 			return fmt.Errorf("%w; if the director has moved too, add --director with its new address", err)
 		}
 		return m.session.AcceptRoster(signed)
@@ -214,7 +214,7 @@ func (m *member) callAbsent(ctx context.Context) error {
 		other, ok := m.session.Roster().Find(row.ID)
 		if ok && !row.Present && report.Quorum && self.Has(cluster.Director) {
 			call, cancel := context.WithTimeout(ctx, rosterTimeout+time.Second)
-			_ = ask(call, m.session, other, "/v1/moved", self.Address, &control.None{}) // the census reports it
+			_ = callMember(call, m.session, other, "/v1/moved", self.Address, &control.None{}) // the census reports it
 			cancel()
 		}
 	}

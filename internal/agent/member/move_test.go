@@ -17,7 +17,7 @@ func TestMoveIsChecked(t *testing.T) {
 	to := netip.MustParseAddr("192.0.2.9")
 	r := director.session.Roster()
 	for want, err := range map[string]error{
-		"the request came from 127.0.0.1": askDirector(t.Context(), server.session, "/v1/move", to, new([]byte)),
+		"the request came from 127.0.0.1": callDirector(t.Context(), server.session, "/v1/move", to, new([]byte)),
 		"this is a copy":                  director.moveMachine(t.Context(), lvs, to),
 		"lvs1 has the address":            readdress(&r, id, lvs.Address.Addr()),
 	} {

@@ -119,7 +119,7 @@ func Unconfirmed(ctx context.Context, s *cluster.Session, id string) []string {
 func confirms(ctx context.Context, s *cluster.Session, m cluster.Machine, id string) bool {
 	for again := true; again; again = sleep.For(ctx, quickly) == nil {
 		var raw []byte
-		if ask(ctx, s, m, "/v1/roster", []byte{}, &raw) != nil {
+		if callMember(ctx, s, m, "/v1/roster", []byte{}, &raw) != nil {
 			break
 		}
 

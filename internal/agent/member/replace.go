@@ -49,7 +49,7 @@ func (m *member) answers(ctx context.Context, other cluster.Machine) bool {
 	ctx, cancel := context.WithTimeout(ctx, rosterTimeout)
 	defer cancel()
 
-	err := ask(ctx, m.session, other, "/v1/roster", hashOf(m.session.SignedRoster()), new([]byte))
+	err := callMember(ctx, m.session, other, "/v1/roster", hashOf(m.session.SignedRoster()), new([]byte))
 	_, refused := errors.AsType[*control.Error](err)
 	return err == nil || refused
 }

@@ -39,7 +39,7 @@ func NewRotator(s *cluster.Session) *Rotator {
 	return &Rotator{session: s, send: func(ctx context.Context, m cluster.Machine, request stepRequest) error {
 		ctx, cancel := context.WithTimeout(ctx, answerTimeout)
 		defer cancel()
-		return ask(ctx, s, m, "/v1/rotation", request, &control.None{})
+		return callMember(ctx, s, m, "/v1/rotation", request, &control.None{})
 	}}
 }
 

@@ -110,7 +110,7 @@ func (m *member) catchUp(ctx context.Context) {
 		var sealed []byte
 		_, err := m.session.Issue(other.ID)
 		if errors.Is(err, cluster.ErrNoAuthority) &&
-			ask(ctx, m.session, other, "/v1/authority", control.None{}, &sealed) == nil {
+			callMember(ctx, m.session, other, "/v1/authority", control.None{}, &sealed) == nil {
 			_ = m.session.AcceptAuthority(sealed) // renew reports a key that is still missing
 		}
 	}

@@ -278,7 +278,7 @@ func TestMemberComesBackToNewCA(t *testing.T) {
 	must.NoError(t, config.VerifyConnection(connectionOf(server)))
 
 	var sealed []byte
-	must.NoError(t, ask(ctx, server.session, s.Self(), "/v1/authority", control.None{}, &sealed))
+	must.NoError(t, callMember(ctx, server.session, s.Self(), "/v1/authority", control.None{}, &sealed))
 	_, err = director.sendAuthority(ctx, tls.ConnectionState{}, control.None{})
 	wantText(t, len(sealed) > 0 && errors.Is(err, cluster.ErrStranger), "true")
 }

@@ -41,7 +41,7 @@ func (m *member) fetchRosters(ctx context.Context, from []cluster.Machine) error
 		asking.Go(func() {
 			var roster []byte
 			if other.ID == m.session.Self().ID ||
-				ask(ctx, m.session, other, "/v1/roster", have, &roster) != nil ||
+				callMember(ctx, m.session, other, "/v1/roster", have, &roster) != nil ||
 				len(roster) == 0 {
 				return
 			}
@@ -117,7 +117,7 @@ func (m *member) renew(ctx context.Context) (err error) {
 	if self := m.session.Self(); self.Has(cluster.Director) {
 		certificate, err = m.session.Issue(self.ID)
 	} else {
-		err = askDirector(ctx, m.session, "/v1/renew", control.None{}, &certificate)
+		err = callDirector(ctx, m.session, "/v1/renew", control.None{}, &certificate)
 	}
 	if err == nil {
 		err = m.session.Install(certificate)
@@ -144,7 +144,7 @@ func (m *member) keepEtcdFiles(ctx context.Context) error {
 
 	if files.Authority == nil && time.Since(m.fetched) > fetchInterval {
 		// The old files stay in use while no director answers, and the census says so if they stop working.
-		if askDirector(ctx, m.session, "/v1/etcd-files", control.None{}, &files) != nil {
+		if callDirector(ctx, m.session, "/v1/etcd-files", control.None{}, &files) != nil {
 			return nil
 		}
 		m.fetched = time.Now()

@@ -37,7 +37,7 @@ func foretell(ctx context.Context, env *ui.Env, whole *config.Config, o *CheckOp
 	c := *whole
 	configfile.Restrict(&c, o.VRRPOnly, o.CheckOnly)
 
-	running := director.AskRunning(ctx)
+	running := director.QueryRunning(ctx)
 	if r := checkInNamespace(env, &c, &running); r != nil {
 		return r
 	}

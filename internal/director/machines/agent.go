@@ -46,7 +46,7 @@ func (p *Part) pollAgent(ctx context.Context, plan plan, a *agent) {
 
 		var answer wire.Report
 		asked := time.Now()
-		err := client.Ask(ctx, wire.ReportPath, question, &answer)
+		err := client.Call(ctx, wire.ReportPath, question, &answer)
 
 		if ctx.Err() != nil {
 			return

@@ -148,7 +148,7 @@ func (p *Part) Sides(ctx context.Context, c *config.Config) (sides []examine.Sid
 			defer client.Close()
 
 			var answer wire.Findings
-			if err := client.Ask(ctx, wire.CheckupPath, questions[sides[i].Address], &answer); errors.Is(err, trust.ErrAnswer) {
+			if err := client.Call(ctx, wire.CheckupPath, questions[sides[i].Address], &answer); errors.Is(err, trust.ErrAnswer) {
 				answer = wire.Findings{Error: "its agent is too old to examine it"}
 			} else if err != nil {
 				answer.Error = err.Error()

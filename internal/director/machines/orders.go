@@ -56,7 +56,7 @@ func (p *Part) send(ctx context.Context, machine, path string, q wire.Request, a
 	defer client.Close()
 
 	q.Caller = control.CallerOf(ctx)
-	if err := client.Ask(ctx, path, q, &reply); err != nil {
+	if err := client.Call(ctx, path, q, &reply); err != nil {
 		return reply, control.Refuse(http.StatusServiceUnavailable, fmt.Sprintf("%s did not answer (%v): %s",
 			machine, err, advice))
 	}

@@ -37,7 +37,7 @@ func (p *Part) pollPeer(ctx context.Context, plan plan, d *peer) {
 	for pause := time.Duration(0); sleep.For(ctx, pause) == nil; {
 		asked := time.Now()
 		answer := &news{}
-		err := client.Ask(ctx, snapshotPath, d.mark, answer)
+		err := client.Call(ctx, snapshotPath, d.mark, answer)
 
 		if ctx.Err() != nil {
 			return

@@ -27,8 +27,8 @@ type senders struct {
 	lines   map[netip.AddrPort]*line
 }
 
-// An askFunc posts a question to another machine, as trust.Client.Ask does.
-type askFunc func(ctx context.Context, path string, question, answer any) error
+// A callFunc posts a question to another machine, as trust.Client.Call does.
+type callFunc func(ctx context.Context, path string, question, answer any) error
 
 type sendFunc = func(context.Context, request.Request) request.Result
 
@@ -92,7 +92,7 @@ func (s *senders) lineTo(key trust.Credentials, role trust.Role, at netip.AddrPo
 		client := trust.NewClient(key, role, at, request.MaxSize)
 		client.Timeout = (&request.Request{Visit: checker.Visit{Timeout: checker.LongestVisitTimeout}}).ResultTimeout() // each request has its own
 		client.KeepIdle(idleAtSender)
-		s.lines[at] = &line{client, queued(sendBy(client.Ask))}
+		s.lines[at] = &line{client, queued(sendBy(client.Call))}
 	}
 
 	return s.lines[at]
@@ -143,12 +143,12 @@ func (c *checkPlan) admits(addresses []netip.Addr) bool {
 }
 
 // sendBy returns a function that has another machine send a request. It trusts no part of the result.
-func sendBy(ask askFunc) sendFunc {
+func sendBy(call callFunc) sendFunc {
 	return func(ctx context.Context, q request.Request) (r request.Result) {
 		ctx, cancel := context.WithTimeout(ctx, q.ResultTimeout())
 		defer cancel()
 
-		switch err := ask(ctx, request.Path, q, &r); {
+		switch err := call(ctx, request.Path, q, &r); {
 		case errors.Is(err, trust.ErrAnswer):
 			return request.NotSent("its version of Drover can't send requests")
 		case err != nil && ctx.Err() != nil:

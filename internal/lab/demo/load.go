@@ -75,7 +75,7 @@ func startLoad(ctx context.Context, l *lab.Lab) *load {
 			case <-sending.Done():
 				return
 			case <-ticker.C:
-				asking.Go(func() { lo.ask(ctx, client, url) })
+				asking.Go(func() { lo.sendRequest(ctx, client, url) })
 			}
 		}
 	})
@@ -83,7 +83,7 @@ func startLoad(ctx context.Context, l *lab.Lab) *load {
 	return lo
 }
 
-func (l *load) ask(ctx context.Context, client *http.Client, url string) {
+func (l *load) sendRequest(ctx context.Context, client *http.Client, url string) {
 	r := request{begun: time.Now()}
 	var response *http.Response
 	asked, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)

@@ -63,7 +63,7 @@ func NewClient(c Credentials, peer Role, address netip.AddrPort, limit int64) *C
 // leaveOldKey closes the connection if it may have begun with a key that the other machine is about to refuse.
 func (c *Client) leaveOldKey() {
 	if file, ok := c.credentials.(KeyFile); ok {
-		if key := file.settled(); c.lastKey.Swap(key) != key || key == "" {
+		if key := file.onlyKey(); c.lastKey.Swap(key) != key || key == "" {
 			c.Close()
 		}
 	}
@@ -75,9 +75,9 @@ func (c *Client) KeepIdle(n int) { c.transport.MaxIdleConnsPerHost = n }
 // Close closes the connection.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
-// Ask sends a POST request to path, with question as its JSON body, and decodes the JSON response
+// Call sends a POST request to path, with question as its JSON body, and decodes the JSON response
 // into answer. The error may wrap ErrOtherKey or ErrAnswer.
-func (c *Client) Ask(ctx context.Context, path string, question, answer any) error {
+func (c *Client) Call(ctx context.Context, path string, question, answer any) error {
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 

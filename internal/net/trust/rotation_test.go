@@ -20,7 +20,7 @@ func TestRotationFailsNoRequest(t *testing.T) {
 	defer member.Close()
 	defer removed.Close()
 
-	ask := func(c *Client) error { return c.Ask(t.Context(), "/", nil, new(bool)) }
+	ask := func(c *Client) error { return c.Call(t.Context(), "/", nil, new(bool)) }
 	must.NoError(t, errors.Join(ask(member), ask(removed)))
 
 	for _, step := range []func(string) error{

@@ -129,8 +129,8 @@ func (f KeyFile) verify(peer Role, s tls.ConnectionState) error {
 	return err
 }
 
-// settled returns the text of the only accepted key, or "" during a rotation.
-func (f KeyFile) settled() string {
+// onlyKey returns the text of the only accepted key, or "" during a rotation.
+func (f KeyFile) onlyKey() string {
 	if keys, _ := f.keys(); len(keys) == 1 { // the next handshake reports the error
 		return keys[0].Text()
 	}

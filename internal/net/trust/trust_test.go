@@ -59,7 +59,7 @@ func TestWhoMayAsk(t *testing.T) {
 			defer client.Close()
 
 			var got bool
-			if err := client.Ask(t.Context(), "/", nil, &got); got != row.want || (err == nil) != row.want {
+			if err := client.Call(t.Context(), "/", nil, &got); got != row.want || (err == nil) != row.want {
 				t.Errorf("answered: %v, error: %v", got, err)
 			}
 		})
@@ -75,7 +75,7 @@ func TestBadAnswers(t *testing.T) {
 		"a redirect":      http.RedirectHandler("/elsewhere", http.StatusFound).ServeHTTP,
 	} {
 		client := NewClient(key, Agent, serve(t, key.ForAgents(), h), 100)
-		if err := client.Ask(t.Context(), "/", nil, new(any)); !errors.Is(err, ErrAnswer) {
+		if err := client.Call(t.Context(), "/", nil, new(any)); !errors.Is(err, ErrAnswer) {
 			t.Errorf("%s: got %v", name, err)
 		}
 		client.Close()

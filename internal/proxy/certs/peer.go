@@ -80,9 +80,9 @@ func (m *Manager) call(ctx context.Context, c *Config, p *peer, question peerMes
 	question.Directory = c.directory()
 
 	began := time.Now()
-	err = p.client.Ask(ctx, peerPath, question, &answer)
+	err = p.client.Call(ctx, peerPath, question, &answer)
 	if err != nil && ctx.Err() == nil && time.Since(began) < peerTimeout {
-		err = p.client.Ask(ctx, peerPath, question, &answer) // the peer may have closed an idle connection
+		err = p.client.Call(ctx, peerPath, question, &answer) // the peer may have closed an idle connection
 	}
 
 	switch {
@@ -107,9 +107,9 @@ func (m *Manager) broadcast(ctx context.Context, c *Config, news peerMessage) {
 	all.Wait()
 }
 
-// claim takes what the peers know of a name, and reports whether none of them is ordering it. The
-// caller holds the name's lock, which is what peers ask for; so of two nodes that reach each other,
-// at least one yields.
+// claim fetches the peers' certificates for a name, and reports whether this node may order a new one.
+// The caller holds the name's lock, and a peer answers Busy while it holds its own. So if two nodes
+// claim a name at once and reach each other, at least one of them yields.
 func (m *Manager) claim(ctx context.Context, c *Config, a *auto) bool {
 	ctx, yield := context.WithCancel(ctx) // a node that yields must not hold its lock while it waits for a dead one
 	defer yield()

@@ -52,7 +52,7 @@ func (l *Live) narrow(ctx context.Context, r *Replica, c chunk) (*Finding, error
 
 		intersect(suspects, found)
 		if len(suspects) > 0 && round+1 >= freeRounds {
-			if f, err := l.settle(ctx, r, c, suspects); f != nil || err != nil {
+			if f, err := l.recheck(ctx, r, c, suspects); f != nil || err != nil {
 				return f, err
 			}
 		}
@@ -82,8 +82,8 @@ func (c chunk) partsQuery(ids []string) string {
 	return fmt.Sprint(c.query(c.key.id()+" id, "+c.hash()+" sum"), " LIMIT ", maxParts)
 }
 
-// settle compares suspects under a lock, and removes the equal ones. It returns the first difference, or nil.
-func (l *Live) settle(ctx context.Context, r *Replica, c chunk, suspects map[string]pair[uint64]) (*Finding, error) {
+// recheck compares suspects under a lock, and removes the equal ones. It returns the first difference, or nil.
+func (l *Live) recheck(ctx context.Context, r *Replica, c chunk, suspects map[string]pair[uint64]) (*Finding, error) {
 	if c.key == nil {
 		p, err := l.confirm(ctx, r, c)
 		clear(suspects)

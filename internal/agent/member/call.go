@@ -64,8 +64,8 @@ func post(ctx context.Context, config *tls.Config, address, path string, in, out
 	return control.Refuse(response.StatusCode, control.OneLine(refusal.Message))
 }
 
-// ask sends a request to another member.
-func ask(ctx context.Context, s *cluster.Session, to cluster.Machine, path string, in, out any) error {
+// callMember sends a request to another member.
+func callMember(ctx context.Context, s *cluster.Session, to cluster.Machine, path string, in, out any) error {
 	config, err := s.ClientTLS(to.ID)
 	if err == nil {
 		err = post(ctx, config, to.Address.String(), path, in, out, maxSmallAnswer)
@@ -77,15 +77,15 @@ func ask(ctx context.Context, s *cluster.Session, to cluster.Machine, path strin
 	return nil
 }
 
-// askDirector sends a request to one director after the other, until one has done it. It leaves out this machine.
-func askDirector(ctx context.Context, s *cluster.Session, path string, in, out any) error {
+// callDirector sends a request to one director after the other, until one has done it. It leaves out this machine.
+func callDirector(ctx context.Context, s *cluster.Session, path string, in, out any) error {
 	err := errors.New("the cluster has no other director")
 	for _, d := range s.Roster().With(cluster.Director) {
 		if d.ID == s.Self().ID {
 			continue
 		}
 
-		err = ask(ctx, s, d, path, in, out)
+		err = callMember(ctx, s, d, path, in, out)
 		if err == nil {
 			break
 		}
