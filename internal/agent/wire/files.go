@@ -42,8 +42,7 @@ type SyncState string
 type TreeServer struct {
 	Name  string    `json:"name"`
 	State SyncState `json:"state"`
-	// Behind is how long the last canary took from the disk here to the agent there, or how long
-	// the next one is overdue.
+	// Behind is how long the last canary took from the disk here to the agent there, or how long the next one is overdue.
 	Behind      float64         `json:"behind_seconds"`
 	Queue       int             `json:"queue"` // names
 	Sent        int64           `json:"sent_bytes"`

@@ -59,7 +59,7 @@ type Owner struct {
 	User    string    `json:"user"`
 	PID     int       `json:"pid"`
 	Program string    `json:"program"` // without arguments, which may hold secrets
-	Since   time.Time `json:"since"`   // when the process requested the lock, by its machine's clock
+	Since   time.Time `json:"since"`   // when it asked for the lock, by its machine's clock
 }
 
 // A Holder is a process that holds a lock, or waits for it.

@@ -11,8 +11,8 @@ type NeighbourStatus struct {
 	Neighbour netip.Addr `json:"neighbour"`
 	Source    netip.Addr `json:"source,omitzero"`
 	State     string     `json:"state"` // AdminDown, Down, Init or Up
-	// Reached means that trackers and checks treat the neighbour as reachable: the session is Up,
-	// or the neighbour has shut it down administratively.
+	// Reached means that trackers and checks treat the neighbour as reachable: the session is Up, or the neighbour has shut
+	// it down administratively.
 	Reached    bool              `json:"reached"`
 	Since      time.Time         `json:"since"`
 	Fault      string            `json:"fault,omitempty"` // why the session can't start

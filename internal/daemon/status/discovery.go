@@ -68,11 +68,10 @@ type FoundServer struct {
 	Seen      time.Time `json:"seen,omitzero"`     // when the server last confirmed its record
 	Away      bool      `json:"away,omitempty"`    // it has announced a shutdown or maintenance
 	Refused   string    `json:"refused,omitempty"` // why it is in no pool
-	// Held is when the registry dropped it with too many others. It stays in its pools until an
-	// operator forgets it, or the guard lets it go.
+	// Held is when the registry dropped it with too many others. It stays in its pools until an operator forgets it, or the guard
+	// lets it go.
 	Held time.Time `json:"held,omitzero"`
-	// Leaving is when it lost its place. It has weight 0, and stays while it has connections and
-	// passes its checks, for an hour at most.
+	// Leaving is when it lost its place. It has weight 0, and stays while it has connections and passes its checks, for an hour at most.
 	Leaving time.Time `json:"leaving,omitzero"`
 }
 

@@ -13,8 +13,7 @@ type Outage struct {
 	Since     time.Time  `json:"since"`
 	Services  []string   `json:"virtual_servers"` // those that it can't serve
 	Link      DeadLink   `json:"link,omitzero"`   // absent if only the health checks fail
-	// GivesWay means that the instances leave their VIPs to any other director. A MASTER first
-	// waits for the others' checks.
+	// GivesWay means that the instances leave their VIPs to any other director. A MASTER first waits for the others' checks.
 	GivesWay bool `json:"gives_way,omitempty"`
 }
 

@@ -27,13 +27,11 @@ type Snapshot struct {
 	BGP            *BGP              `json:"bgp,omitempty"` // absent without a bgp block
 	// Unsynced means that a failover would lose connections, because VRRP is configured without connection sync.
 	Unsynced bool `json:"connections_unsynced,omitempty"`
-	// SetupErrors lists the addresses, routes, rules and VMACs that the director can't add to its
-	// host or remove from it.
+	// SetupErrors lists the addresses, routes, rules and VMACs that the director can't add to its host or remove from it.
 	SetupErrors []SetupError `json:"setup_errors,omitempty"`
 	// Outages lists the VIPs whose real servers this director lacks.
 	Outages []Outage `json:"outages,omitempty"`
-	// KeyFiles lists the files with the key for connection sync and the password for role checks.
-	// Drover 0.3.0 leaves it out.
+	// KeyFiles lists the files with the key for connection sync and the password for role checks. Drover 0.3.0 leaves it out.
 	KeyFiles []string `json:"key_files,omitzero"`
 
 	Machines []Machine `json:"machines,omitempty"`  // the real servers, if the director polls their agents

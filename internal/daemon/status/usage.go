@@ -15,8 +15,7 @@ type Usage struct {
 	Link     float64   `json:"link,omitempty"`      // the share in use of the fullest network link; absent if the cards report no speed
 	Pressure Pressure  `json:"pressure,omitzero"`   // in a container, that of the container
 	Limit    *CPULimit `json:"cpu_limit,omitempty"` // the busiest CPU quota that applies to its servers
-	// Contained means that the agent and the servers share a CPU quota, as in a container. Then cpu
-	// and cores describe the host.
+	// Contained means that the agent and the servers share a CPU quota, as in a container. Then cpu and cores describe the host.
 	Contained bool `json:"contained,omitempty"`
 }
 

@@ -11,8 +11,7 @@ type LoadWeight struct {
 	Percent int `json:"percent"` // how much of its weight it keeps, 5 to 100
 	// Base is its weight by the file, the checks and an override. The quorum counts this weight.
 	Base int32 `json:"weight_base"`
-	// Full is its weight in the data path at 100 percent. While a server is lowered, small weights
-	// are scaled up in the whole pool.
+	// Full is its weight in the data path at 100 percent. While a server is lowered, small weights are scaled up in the whole pool.
 	Full      int32     `json:"weight_full"`
 	Reporting bool      `json:"reporting"`       // its agent's load reports arrive
 	Load      float64   `json:"load"`            // the latest, 0 to 1

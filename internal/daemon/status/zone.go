@@ -9,9 +9,8 @@ import (
 type Zone struct {
 	Name string `json:"name"`
 	TTL  int    `json:"ttl_seconds"`
-	// Waiting is since when a new configuration has waited for the first results of its checks.
-	// Meanwhile the previous one is in effect. If there is none, nothing is answered and Listeners
-	// is empty.
+	// Waiting is since when a new configuration has waited for the first results of its checks. Meanwhile the previous one is
+	// in effect. If there is none, nothing is answered and Listeners is empty.
 	Waiting   time.Time      `json:"waiting_since,omitzero"`
 	Listeners []ZoneListener `json:"listeners"`
 	Sites     []ZoneSite     `json:"sites"`
@@ -21,8 +20,8 @@ type Zone struct {
 // A ZoneListener is an address on which the name server answers by UDP and TCP.
 type ZoneListener struct {
 	Address netip.AddrPort `json:"address"`
-	// Standby means that the address is a VIP which this director does not hold. Absent means that
-	// it is no VIP, and that this host lacks it.
+	// Standby means that the address is a VIP which this director does not hold. Absent means that it is no VIP, and that this
+	// host lacks it.
 	State string    `json:"state" jsonschema:"enum=listening,enum=standby,enum=absent,enum=failed"`
 	Error string    `json:"error,omitempty"` // why it has failed
 	Since time.Time `json:"since,omitzero"`

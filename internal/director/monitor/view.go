@@ -14,8 +14,7 @@ type View struct {
 	// Services has all services of the data path, by names such as "tcp/192.0.2.1:80".
 	Services     map[string]*ServiceTraffic `json:"services"`
 	TrafficError string                     `json:"traffic_error,omitempty"` // why the data path can't be read
-	// Includes names the other directors whose traffic is part of the rates and open connections.
-	// Counters are this director's.
+	// Includes names the other directors whose traffic is part of the rates and open connections. Counters are this director's.
 	Includes []netip.Addr `json:"includes,omitempty"`
 	// OtherEvents has the last 200 events of each other director, without single checks and weights.
 	OtherEvents []status.Event `json:"other_events,omitempty"`

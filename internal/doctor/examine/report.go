@@ -52,8 +52,8 @@ type Report struct {
 	NotExamined []Note           `json:"not_examined"`
 	Repairs     []Repair         `json:"repairs"` // the cures that "drover doctor --fix" would apply
 
-	// Directs has the VIPs of this machine's services and VRRP instances. A value is true if the
-	// machine is a real server of that VIP too.
+	// Directs has the VIPs of this machine's services and VRRP instances. A value is true if the machine is a real server
+	// of that VIP too.
 	Directs map[string]bool `json:"directs,omitempty"`
 }
 
