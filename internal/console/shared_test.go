@@ -41,6 +41,13 @@ func (s *site) learns(what string, holds func(*accounts) bool) {
 	must.Eventually(s.t, what, func() bool { return s.syncShared(s.t.Context()) == nil && holds(s.store.read()) })
 }
 
+func (s *site) knownVersion() string {
+	s.link.mu.Lock()
+	defer s.link.mu.Unlock()
+
+	return s.link.known
+}
+
 func TestConsolesShareAccounts(t *testing.T) {
 	t.Parallel()
 
@@ -119,6 +126,9 @@ func TestARecoveryCodeWorksOnceInTheCluster(t *testing.T) {
 	_, err := NewShell(a.folder).Share(t.Context(), ShareRequest{})
 	must.NoError(t, err)
 	b.learns("the user", func(all *accounts) bool { return len(all.Users) == 1 })
+
+	// With no new version to merge, only the login can make lb1 report the code.
+	a.learns("its own version", func(*accounts) bool { return a.knownVersion() == b.knownVersion() })
 	c.Cut(link, true)
 
 	login := Login{"admin", password, "aaaa-bbbb-cccc-dddd"}

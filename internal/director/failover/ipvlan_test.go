@@ -60,3 +60,18 @@ func TestIPVLAN(t *testing.T) {
 		}
 	}
 }
+
+func TestIPVLANHasTheFamilyOfItsVIPs(t *testing.T) {
+	t.Parallel()
+
+	const instance = "vrrp_instance V {\ninterface eth0\nvirtual_router_id 1\nuse_ipvlan v0\nvirtual_ipaddress {\n%s\n}\n}\n"
+
+	for vip, isIPv6 := range map[string]bool{"192.0.2.100": false, "2001:db8::100": true} {
+		conf := load(t, fmt.Sprintf(instance, vip))
+
+		want := announce.VMAC{Name: "v0", Base: "eth0", IPv6: isIPv6, IPVLAN: "bridge"}
+		if diff := cmp.Diff(want, ipvlanOf(&conf.VRRP.Instances[0])); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", vip, diff)
+		}
+	}
+}
