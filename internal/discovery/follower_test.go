@@ -51,8 +51,13 @@ func webBlock(file string, most int) []*discoverconf.Discover {
 	return []*discoverconf.Discover{{Name: "web", Networks: networks, Max: most, Source: discoverconf.Source{Kind: "file", File: file}}}
 }
 
-func startFollowing(t *testing.T, folder string) *following {
+func startFollowing(t *testing.T, folder string) *following { return startInUse(t, folder, "") }
+
+// startInUse sets following.used before the start, because a Follower counts the connections of stored servers at once.
+func startInUse(t *testing.T, folder, used string) *following {
 	f := &following{t: t, listings: make(chan Listing)}
+	f.used.Store(used)
+
 	f.Follower = NewFollower(Options{
 		Folder: folder, Log: slog.New(slog.DiscardHandler), Emit: func(status.Event) {}, Changed: func(context.Context) {},
 		Open: func(*discoverconf.Source) Registry { return f }, Health: func(string) Health { return allUp },

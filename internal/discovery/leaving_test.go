@@ -123,8 +123,8 @@ func TestLeavingOverARestart(t *testing.T) {
 		f.want("abcdefgh", "")
 		f.stop()
 
-		f = startFollowing(t, folder)
-		f.used.Store("(unknown)")
+		f = startInUse(t, folder, "(unknown)")
+		synctest.Wait()
 		f.listings <- listing("abcdef")
 		f.want("abcdefgh", "")
 		if listed, _, _ := f.Status()[0].Counts(); listed != 6 || f.Status()[0].Leaving() != 2 {
