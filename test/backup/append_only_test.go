@@ -48,7 +48,7 @@ func TestSlowAppendOnlyStore(t *testing.T) {
 	}
 
 	s.sh("find repo -type f -exec touch -d '31 days ago' {} +")
-	says(t, store("rewind repo --into past --to '"+then+"'"), "Some may be missing")
+	says(t, store("rewind repo --into past --to '"+then+"'"), "past has the files from before")
 	says(t, s.drover("prune"), "removed 1 backup")
 	s.repository = s.path("past")
 	says(t, s.drover("verify", "all", "--depth=hashes"), first)
