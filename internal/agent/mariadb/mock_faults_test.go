@@ -169,6 +169,9 @@ var faults = map[string]func(*mock){
 	"voted out":    func(m *mock) { m.site.propose(5, 1, arbiter.Replace) },
 	"later round":  func(m *mock) { m.site.propose(5, 7, arbiter.Open) },
 	"later epoch":  func(m *mock) { m.site.propose(6, 1, arbiter.Open) },
+
+	"hides four positions": func(m *mock) { m.hiddenPositions = 4 },
+	"hides five positions": func(m *mock) { m.hiddenPositions = 5 },
 }
 
 func answers(query string, rows []sqlconn.Row) func(*mock) {

@@ -49,6 +49,9 @@ func (m *mock) query(text string) (rows []sqlconn.Row) {
 		}
 	case has("SHOW MASTER STATUS"):
 		return result("File", len(m.logs)-1, "Position", firstEvent+len(m.logs[len(m.logs)-1]))
+	case has("BINLOG_GTID_POS('',") && m.hiddenPositions > 0:
+		m.hiddenPositions--
+		return nil
 	case has("BINLOG_GTID_POS('',"): // of a snapshot
 		m.site.dumped = r
 		return result("position", m.Applied)

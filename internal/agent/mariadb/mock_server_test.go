@@ -35,6 +35,8 @@ type mock struct {
 	lagging, stalled bool // its SQL thread, or its IO thread, makes no progress
 	expired          bool // its old binary logs are purged
 	marked, loaded   bool // it has the note stranded; it has loaded a dump
+
+	hiddenPositions int // how many more snapshots have no position
 }
 
 func (m *mock) replicas() []*mock {

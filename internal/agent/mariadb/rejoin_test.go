@@ -87,6 +87,8 @@ func TestClone(t *testing.T) {
 		{"db2 of 3", "db1 has a routine, db2 stops receiving", "error: db2 has its old data again", "db2 detached cloned"},
 		{"db2 of 3", "db1 has a routine, db2 prepares", "error: but replicates only after a clone", "db2 detached cloned behind"},
 		{"db2 of 3", "db1 has a routine, db2 is half cloned", "error: is missing; fix that and run the command again", "db2 detached cloned behind"},
+		{"db2 of 3", "db1 hides four positions", "Saved all.", cloned},
+		{"db2 of 3", "db1 hides five positions", "error: no GTID position at byte 0; the data of db2 is unchanged", ""},
 		{"db2 of 3", "db1 prepares", "error: db1 has a prepared XA transaction", ""},
 		{"db2 of 3", "db1 prepares at CONSISTENT SNAPSHOT", "error: when it has ended; the data of db2 is unchanged", ""},
 		{"db2 of 3", "db1 prepares, db1 ends XA after 2s, db2 prepares", "Saved all.", cloned},

@@ -17,6 +17,10 @@ import (
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
+// maxRotations is how often a dump begins a new binary log to find its position. Once may not be enough: if a commit waits
+// for a replica across the rotation, MariaDB then reports the new log's name with the old log's offset.
+const maxRotations = 4
+
 // Dump writes all data of the local server to w as SQL. Unlike Fetch, it accepts data that a load would change.
 func (c *Cloner) Dump(ctx context.Context, w io.Writer) (Image, error) {
 	var image Image
@@ -48,17 +52,18 @@ func (c *Cloner) dump(ctx context.Context, s *Server, image *Image, w io.Writer)
 	defer func() { err = cmp.Or(buffer.Flush(), err) }()
 
 	out := io.MultiWriter(buffer, c.Meter)
-	err = s.dialect().dump(ctx, c, s, image, out)
-	if !errors.Is(err, session.ErrNoPosition) {
-		return err
-	}
+	for rotations := 0; ; rotations++ {
+		err = s.dialect().dump(ctx, c, s, image, out)
+		if !errors.Is(err, session.ErrNoPosition) || rotations == maxRotations {
+			return err
+		}
 
-	// A large event hides the position, and a new binary log leaves that event behind. The first attempt has written
-	// nothing.
-	if err := s.Do(ctx, "begin a new binary log", "FLUSH LOCAL BINARY LOGS"); err != nil {
-		return err
+		// A large event hides the position, and a new binary log leaves that event behind. The failed attempt has
+		// written nothing.
+		if err := s.Do(ctx, "begin a new binary log", "FLUSH LOCAL BINARY LOGS"); err != nil {
+			return err
+		}
 	}
-	return s.dialect().dump(ctx, c, s, image, out)
 }
 
 // snapshot begins a consistent snapshot in reader, a session with s, and returns the tables that the snapshot covers.
