@@ -3,6 +3,7 @@ package system
 import (
 	"context"
 	"fmt"
+	"runtime"
 	"slices"
 	"strings"
 	"sync"
@@ -55,6 +56,9 @@ func TestSlowRush(t *testing.T) {
 				t.Error(err)
 			}
 		})
+
+		// The clients run in this process too. Behind a thousand forks, one could send its request too late for the server.
+		runtime.Gosched()
 	}
 
 	running.Wait()
