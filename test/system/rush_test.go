@@ -3,7 +3,7 @@ package system
 import (
 	"context"
 	"fmt"
-	"runtime"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -42,26 +43,12 @@ func TestSlowRush(t *testing.T) {
 		want = append(want, command)
 	}
 
+	// The clients run in this process, which a thousand forks would stall. So the forks come first.
+	run := c.lineUp(commands)
 	clients := c.downloads(2)
 
-	// The commands are CPU-bound, so the timeout allows for a busy machine.
-	ctx, cancel := context.WithTimeout(t.Context(), 4*limit)
-	defer cancel()
-
 	begin := time.Now()
-	var running sync.WaitGroup
-	for _, command := range commands {
-		running.Go(func() {
-			if _, err := c.Exec(ctx, lab.Director, strings.Fields("ipvsadm "+command)...); err != nil {
-				t.Error(err)
-			}
-		})
-
-		// The clients run in this process too. Behind a thousand forks, one could send its request too late for the server.
-		runtime.Gosched()
-	}
-
-	running.Wait()
+	run()
 	took := time.Since(begin)
 
 	got := c.saved()
@@ -69,6 +56,40 @@ func TestSlowRush(t *testing.T) {
 	slices.Sort(got)
 	check(t, "the table", want, got)
 	t.Logf("%d commands in %v, beside %d downloads", rush, took.Round(time.Millisecond), clients())
+}
+
+// lineUp starts a waiting shell for each ipvsadm command. run lets all of them go at once, and waits for their end.
+func (c *cluster) lineUp(commands []string) (run func()) {
+	gate, opener, err := os.Pipe()
+	must.NoError(c.t, err)
+	defer gate.Close()
+
+	// The commands are CPU-bound, so the timeout allows for a busy machine.
+	ctx, cancel := context.WithTimeout(c.t.Context(), 4*limit)
+	var running sync.WaitGroup
+	c.t.Cleanup(func() {
+		cancel()
+		running.Wait()
+	})
+
+	for _, command := range commands {
+		var stderr strings.Builder
+		shell := c.Command(ctx, "sh", "-c", "read _; exec nice -n 19 ipvsadm "+command)
+		shell.Stdin = gate
+		shell.Stderr = &stderr
+		must.NoError(c.t, c.Start(lab.Director, shell))
+
+		running.Go(func() {
+			if err := shell.Wait(); err != nil {
+				c.t.Errorf("ipvsadm %s: %v: %s", command, err, &stderr)
+			}
+		})
+	}
+
+	return func() {
+		must.NoError(c.t, opener.Close())
+		running.Wait()
+	}
 }
 
 // downloads starts clients that fetch a megabyte again and again. end stops them and returns the number of downloads.
