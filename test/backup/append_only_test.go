@@ -22,6 +22,7 @@ func TestSlowAppendOnlyStore(t *testing.T) {
 	s.sql("CREATE TABLE shop.confidential SELECT 'confidential' c")
 
 	first := s.run("full").ID
+	beforeHistory := mark()
 	says(t, store("append-only repo 30d"), "keeps 30 days")
 	s.order("confidential")
 	same(t, "removed", nil, s.run("full").Removed)
@@ -48,6 +49,7 @@ func TestSlowAppendOnlyStore(t *testing.T) {
 	}
 
 	s.sh("find repo -type f -exec touch -d '31 days ago' {} +")
+	says(t, store("rewind repo --into early --to '"+beforeHistory+"'"), "Some may be missing")
 	says(t, store("rewind repo --into past --to '"+then+"'"), "past has the files from before")
 	says(t, s.drover("prune"), "removed 1 backup")
 	s.repository = s.path("past")
