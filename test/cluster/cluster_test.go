@@ -1,7 +1,9 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
+	"log"
 	"os"
 	"regexp"
 	"slices"
@@ -12,7 +14,13 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
-func TestMain(m *testing.M) { Main(m) }
+func TestMain(m *testing.M) {
+	if !slices.Equal(os.Args[1:], []string{revokeCommand}) {
+		Main(m)
+	} else if err := revokeOwnLeases(context.Background()); err != nil {
+		log.Fatal(err)
+	}
+}
 
 // voters returns the names of the machines that vote, and that of the leader.
 func voters(m *Machine) (names []string, leader string) {

@@ -188,10 +188,12 @@ func TestSlowLocksOutliveFrozenLeader(t *testing.T) {
 
 	leader := s.leader()
 	client := lock.NewClient(s.Machines[(leader+1)%len(s.Machines)].lockSocket())
+	var held []lock.Lock
 	for i := range locks {
 		l, err := client.Acquire(t.Context(), lock.Request{Name: fmt.Sprint("job", i), Wait: limit})
 		must.NoError(t, err)
 		defer func() { _ = l.Release(t.Context()) }()
+		held = append(held, l)
 	}
 
 	thaw := s.faulty[leader].Freeze()
@@ -201,10 +203,19 @@ func TestSlowLocksOutliveFrozenLeader(t *testing.T) {
 	if holders, err := client.List(t.Context()); err != nil || len(holders) != locks {
 		t.Errorf("%d of %d locks are still held: %v", len(holders), locks, err)
 	}
+
+	for i, l := range held {
+		select {
+		case <-l.Lost():
+			t.Errorf("the holder of lock %d had to stop", i)
+		default:
+		}
+	}
 }
 
 // TestSoakLocks injects random faults. A third are double, and half outlast the lease of a holder on the first victim.
-// After each, every contender must get the lock again.
+// Leases are revoked at random moments, and a quarter of the faults also freeze etcd's leader. After each, every contender
+// must get the lock again.
 func TestSoakLocks(t *testing.T) {
 	if *soakFaults == 0 {
 		t.Skip("needs -faults")
@@ -234,14 +245,28 @@ func (s *lockSite) randomFault(seed uint64) {
 	var expiry time.Duration
 	if random.IntN(2) == 0 {
 		undo = append(undo, s.pin(s.contenders[holder]))
-		expiry = lock.TTL
+		expiry = lock.TTL + time.Duration(random.Int64N(int64(lock.TTL))) // Some outlast the delay too.
 	}
 
+	revokeSometimes := func() {
+		if random.IntN(2) == 0 {
+			count, _ := s.Machines[holder%len(s.Machines)].revokeLeases() // The machine may be cut off.
+			s.t.Logf("%s seed %d: revoked leases: %s", time.Now().Format(time.TimeOnly), seed, count)
+		}
+	}
+
+	if leader := s.leader(); random.IntN(4) == 0 && leader >= 0 && !slices.Contains(victims, s.faulty[leader]) {
+		s.t.Logf("%s seed %d: the leader %s freezes", time.Now().Format(time.TimeOnly), seed, s.faulty[leader].Name)
+		undo = append(undo, s.faulty[leader].Freeze())
+	}
+
+	revokeSometimes()
 	for _, victim := range victims {
 		what, end := faults.Random(random, s.faulty, victim)
 		s.t.Logf("%s seed %d: %s", time.Now().Format(time.TimeOnly), seed, what)
 		undo = append(undo, end)
 		time.Sleep(time.Duration(random.IntN(5000)) * time.Millisecond) // so that the next step meets any stage of an election
+		revokeSometimes()
 	}
 
 	time.Sleep(expiry)

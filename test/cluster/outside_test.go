@@ -32,8 +32,9 @@ func (m *Machine) startEtcd() (certFile, keyFile string, stop func()) {
 	config.ClientCAs.AddCert(pair.Leaf)
 
 	o := voter.Options{
-		Authorize: func(context.Context, tls.ConnectionState, voter.Data, any) error { return nil },
-		Folder:    filepath.Join(m.Home, "etcd"), Name: m.Name, Address: netip.AddrPortFrom(m.Addr, 2379),
+		Authorize:      func(context.Context, tls.ConnectionState, voter.Data, any) error { return nil },
+		FilterExpiries: func() bool { return false },
+		Folder:         filepath.Join(m.Home, "etcd"), Name: m.Name, Address: netip.AddrPortFrom(m.Addr, 2379),
 		CertFile: certFile, KeyFile: keyFile, CAFile: certFile,
 		TLS: func() (*tls.Config, error) { return config, nil }, Admit: func(tls.ConnectionState, bool) error { return nil },
 	}

@@ -57,6 +57,30 @@ func TestSlowReleasedVoters(t *testing.T) {
 	s.Settle()
 }
 
+// TestSlowReleasedLocks has members of both versions exclude each other, with a voter of either version.
+func TestSlowReleasedLocks(t *testing.T) {
+	t.Parallel()
+
+	s := New(t)
+	lvs1 := s.Add("lvs1")
+	rs1 := s.Add("rs1")
+	old := release.Program(t, release.V040)
+
+	lvs1.restartAs(old)
+	lvs1.Run("drover cluster init --name lvs1 --role director --address " + lvs1.Addr.String())
+	rs1.Join(lvs1, "server")
+
+	for _, voter := range []string{old, Program} {
+		lvs1.restartAs(voter)
+		s.Settle()
+
+		for holder, other := range map[string]string{old: Program, Program: old} {
+			rs1.Run(holder+" lock -n job "+other+" lock -n -E 9 job true || echo status $?", "status 9")
+			rs1.Run(holder + " lock -n -s job " + other + " lock -n -s job true")
+		}
+	}
+}
+
 // restartAs restarts the agent with another program.
 func (m *Machine) restartAs(program string) {
 	m.site.t.Helper()

@@ -50,6 +50,9 @@ type member struct {
 	repaired time.Time
 	fetched  time.Time // when the files for the user's etcd were last copied
 
+	delaysLocks     map[string]bool // by machine ID; it belongs to observe
+	allLocksDelayed atomic.Bool
+
 	writing sync.Mutex // held while ca.pem is written
 	syncing sync.Mutex // held while the secrets are written; protects keys
 	keys    string     // the folder of drover.conf
@@ -69,6 +72,7 @@ func newMember(p *part, s *cluster.Session) *member {
 	}
 
 	m.leave = sync.OnceFunc(func() { close(m.left) })
+	m.delaysLocks = map[string]bool{}
 	m.presence.Failures = map[string]string{}
 	starting := census.NotJoined()
 	starting.Joined = true
@@ -108,6 +112,7 @@ func (m *member) run(ctx context.Context) error {
 	start("keep its certificates", seldom, m.keepCertificates)
 	start("finish a rotation", seldom, watchRotations(m.session))
 	start("call absent machines", seldom, m.callAbsent)
+	start("free the locks of dead holders", seldom, m.sweepLocks)
 
 	tasks.Go(func() {
 		m.whileAtHome(working, home)
@@ -238,6 +243,10 @@ func (m *member) observe(ctx context.Context) error {
 	c := m.census.Take(ctx)
 	if ctx.Err() != nil {
 		return nil
+	}
+
+	if c.Err == nil {
+		m.noteLockDelays(ctx, c)
 	}
 
 	report := c.Report(time.Now())

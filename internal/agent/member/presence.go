@@ -71,6 +71,7 @@ func (m *member) ownPresence() census.Presence {
 
 	p.Lease = m.lease.ID()
 	p.Version = m.version
+	p.DelaysLocks = true
 	p.Certificate = m.session.Certificate().NotAfter
 
 	if backups := Backups(m.folder); len(backups) > 0 {

@@ -231,6 +231,7 @@ func (m *member) voterOptions(generation int) voter.Options {
 		Authorize: func(ctx context.Context, cs tls.ConnectionState, data voter.Data, request any) error {
 			return policy.Check(ctx, cs.PeerCertificates[0].Subject.CommonName, data, request) // admit has verified this ID
 		},
+		FilterExpiries: func() bool { return !m.allLocksDelayed.Load() },
 	}
 }
 

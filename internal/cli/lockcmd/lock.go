@@ -36,7 +36,7 @@ const lockHelp = `Run a command while holding a lock that all machines of the cl
 flags are those of flock(1). The command finds a fencing token in
 $DROVER_LOCK_TOKEN: each holder's is greater than the one before.
 
-The lock is free when the command exits, or 15 seconds after its machine has
+The lock is free when the command exits, or 30 seconds after its machine has
 died. If this machine loses the lock, the command and all that it has started
 get SIGTERM, and SIGKILL before another machine can have the lock.
 

@@ -192,3 +192,19 @@ func TestLeasesHaveOwners(t *testing.T) {
 	s.allows("director", del(key, ""))
 	s.allows(all, when(key, 0, put(key, 1)))
 }
+
+func TestClaimBelongsToOwnerOfEntry(t *testing.T) {
+	const entry, claim = "lock/job/1", "lock/job/1" + store.ClaimSuffix
+	s := newSite(t)
+	s.allows(all, put(claim, 0), del(claim, ""))
+	s.allows("director", put("files/www/origin/1"+store.ClaimSuffix, 0))
+
+	release := del(claim, "")
+	release.Success = append(release.Success, del(entry, "").Success...)
+
+	s.values[entry] = &mvccpb.KeyValue{Lease: s.lease("server"), ModRevision: 7}
+	s.allows("director server", put(claim, 0), del(claim, ""), release)
+
+	// A sweeper that has lost a race gets a failed condition, and no refusal.
+	s.allows(all, when(entry, 0, del(claim, "")))
+}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/cluster"
+	"github.com/drover-lvs/drover/internal/cluster/store"
 )
 
 // A right is what a member that is no director may do with a key.
@@ -16,6 +17,7 @@ const (
 	own            // read, write and delete it
 	shared         // write and delete it, unless it has another member's lease
 	leased         // as shared, but write it only with a lease
+	claim          // write and delete it, unless its lock's entry has another member's lease
 	document       // put back a newer version that a director has signed
 )
 
@@ -40,6 +42,8 @@ func (c caller) rightTo(key string) right {
 		is("discover/"+c.ID) && serves,
 		is("secret/*/"+c.ID) && (c.Has(cluster.Database) || c.Has(cluster.Proxy)):
 		return own
+	case is("lock/*/*" + store.ClaimSuffix):
+		return claim
 	case is("lock/*/*"), is("files/*/origin/*"),
 		(is("mariadb/*/lease") || is("mariadb/*/recent/*")) && MayFailOver(c.roster, c.Machine):
 		return leased

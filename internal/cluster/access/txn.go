@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/drover-lvs/drover/internal/cluster"
+	"github.com/drover-lvs/drover/internal/cluster/store"
 	"github.com/drover-lvs/drover/internal/cluster/voter"
 )
 
@@ -34,13 +35,18 @@ func (p *Policy) checkTxn(ctx context.Context, c caller, data voter.Data, t *pb.
 	for _, w := range writes {
 		right := c.rightTo(w.key)
 		if !right.allows(w) {
-			return fmt.Errorf("the role of %s does not allow this write to %.100q", c.Name, w.key)
+			return fmt.Errorf("the role of %s %w to %.100q", c.Name, store.ErrForbidden, w.key)
 		}
 
-		if right != own {
-			if err := p.checkOverwrite(ctx, c, data, t, w); err != nil {
-				return err
-			}
+		switch right {
+		case own:
+		case claim:
+			err = p.checkClaim(ctx, c, data, t, w, writes)
+		default:
+			err = p.checkOverwrite(ctx, c, data, t, w)
+		}
+		if err != nil {
+			return err
 		}
 
 		if w.put != nil && right != document {
@@ -102,6 +108,17 @@ func (c caller) writesOf(t *pb.TxnRequest) (writes []write, err error) {
 	}
 
 	return writes, nil
+}
+
+// checkClaim checks w, which is one of t's writes. A claim has no lease, so it belongs to the owner of its entry.
+func (p *Policy) checkClaim(ctx context.Context, c caller, data voter.Data, t *pb.TxnRequest, w write, writes []write) error {
+	entry := strings.TrimSuffix(w.key, store.ClaimSuffix)
+	checkedAnyway := slices.ContainsFunc(writes, func(other write) bool { return other.key == entry })
+	if checkedAnyway {
+		return nil
+	}
+
+	return p.checkOverwrite(ctx, c, data, t, write{key: entry})
 }
 
 // checkOverwrite checks w against the value that it replaces. It makes t depend on that value, so

@@ -23,6 +23,8 @@ type Presence struct {
 	Certificate time.Time     `json:"certificate"`   // when it expires
 	Backup      time.Time     `json:"backup,omitzero"`
 	Leaving     bool          `json:"leaving,omitzero"` // it asks not to be a voter
+	// DelaysLocks says that its locks wait for a holder whose lease has ended. It is false before Drover 0.5.0.
+	DelaysLocks bool `json:"delays_locks,omitzero"`
 	// LostSeat is the ID of the etcd member whose data the machine has lost. That member must be replaced.
 	LostSeat uint64            `json:"lost_seat,omitzero"`
 	Failures map[string]string `json:"failures,omitempty"` // the reason, by the task that fails

@@ -49,7 +49,7 @@ func (p *leasePool) take(ctx context.Context) (*store.Lease, error) {
 		return nil, err
 	}
 
-	// A lock's holder relies on Until, so a quorum must confirm each renewal.
+	// Beside Drover 0.4.0, a lock's holder relies on the lease's time, so a quorum must confirm each renewal.
 	l.Strict()
 	return l, nil
 }

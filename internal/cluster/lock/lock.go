@@ -18,7 +18,8 @@ const (
 	MaxName = 200
 	// Forever is the Wait of a request without a timeout.
 	Forever time.Duration = -1
-	// TTL is how long the locks of a dead machine stay taken.
+	// TTL is how long a lock is safe without a renewal. It is the length of the lease, and of the delay after the lease.
+	// All versions of Drover in a cluster must agree on it.
 	TTL = 15 * time.Second
 )
 

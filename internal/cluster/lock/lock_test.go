@@ -94,7 +94,7 @@ func TestSocket(t *testing.T) {
 	}
 
 	all, _ := s.List(t.Context(), "")
-	if len(all.Values) != 1 || !strings.HasPrefix(all.Values[0].Key, "lock/..%2Fmariadb%2F") {
+	if len(store.Holders(all)) != 1 || !strings.HasPrefix(all.Values[0].Key, "lock/..%2Fmariadb%2F") {
 		t.Errorf("the store has %+v", all.Values)
 	}
 	if _, err := c.Acquire(t.Context(), Request{Name: name, Shared: true}); !errors.Is(err, ErrBusy) {

@@ -60,7 +60,7 @@ func (m *Manager) Acquire(ctx context.Context, r Request) (Lock, error) {
 
 	l, err := m.contend(ctx, lease, r, true)
 	if busy, ok := errors.AsType[*store.BusyError](err); ok {
-		return nil, busyError(holderOf(busy.Ahead[0]).Owner)
+		return nil, busyError(busy.Ahead[0])
 	}
 	if errors.Is(err, store.ErrLeaseLost) {
 		err = fmt.Errorf("%w (%w)", store.ErrUnavailable, err)
@@ -124,6 +124,7 @@ func (m *Manager) contend(ctx context.Context, lease *store.Lease, r Request, no
 		Data:   data,
 		Shared: r.Shared,
 		NoWait: noWait,
+		Delay:  TTL,
 	})
 	if errors.Is(err, store.ErrLeaseLost) {
 		// Detach marks the lease as lost, so that the pool does not reuse it.
@@ -134,11 +135,17 @@ func (m *Manager) contend(ctx context.Context, lease *store.Lease, r Request, no
 		return nil, err
 	}
 
-	return &managerLock{entry: h, lease: lease, manager: m}, nil
+	return &managerLock{entry: h, manager: m}, nil
 }
 
-func busyError(by Owner) error {
-	return fmt.Errorf("%w: %s (process %d of %s on %s)", ErrBusy, by.Program, by.PID, by.User, by.Machine)
+func busyError(first store.Holder) error {
+	by := holderOf(first)
+	err := fmt.Errorf("%w: %s (process %d of %s on %s)", ErrBusy, by.Program, by.PID, by.User, by.Machine)
+	if first.Lapsed {
+		return fmt.Errorf("%w, whose lease has ended: try again in a minute", err)
+	}
+
+	return err
 }
 
 // List implements Locker.
@@ -179,18 +186,18 @@ func holderOf(h store.Holder) Holder {
 // managerLock is a Manager's Lock.
 type managerLock struct {
 	entry   *store.Held
-	lease   *store.Lease
 	manager *Manager
 }
 
 func (h *managerLock) Token() int64          { return h.entry.Token }
-func (h *managerLock) Until() time.Time      { return h.lease.Until() }
+func (h *managerLock) Until() time.Time      { return h.entry.Until() }
 func (h *managerLock) Lost() <-chan struct{} { return h.entry.Lost() }
 
 func (h *managerLock) Release(ctx context.Context) error {
-	defer h.manager.leases.put(h.lease)
-	return h.entry.Release(ctx)
+	err := h.entry.Release(ctx)
+	h.manager.leases.put(h.entry.Lease())
+	return err
 }
 
 // Abandon lets the lock expire instead of freeing it, which leaves its holder the time to stop.
-func (h *managerLock) Abandon() { h.lease.Detach() }
+func (h *managerLock) Abandon() { h.entry.Abandon() }

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/sys/sleep"
@@ -21,7 +19,11 @@ type HoldOptions struct {
 	Data   []byte // shown to all who list the holders
 	Shared bool   // hold it together with other shared holders
 	NoWait bool   // fail with a *BusyError or ErrUnavailable instead of waiting
-	ID     string // without "/". With the same ID and a resumed lease, a restarted process keeps its place. Default: random
+
+	// Delay is how long the name stays taken after the lease of a holder that has not released it. All contenders for a
+	// name must use the same delay, and some process must call Sweep. Without a delay, the name has two holders if the
+	// store ends a lease early.
+	Delay time.Duration
 }
 
 // A BusyError says that others have the name, or wait for it.
@@ -32,167 +34,130 @@ type BusyError struct {
 
 func (e *BusyError) Error() string { return fmt.Sprintf("%q is held by another process", e.Name) }
 
-// Held is a name that this process has: a lock, or an election that it has won.
-type Held struct {
-	// Token is a fencing token. It is greater than the token of every earlier holder with which this one conflicts.
-	Token int64
-	// Key and Version are a condition for Txn.If that is true for as long as the name is held.
-	Key     string
-	Version Version
-
-	store  Store
-	lease  *Lease
-	unsure bool // a request to join the queue got no answer, and may still arrive
-	done   <-chan struct{}
-	end    context.CancelFunc
-	watch  func()
-}
-
-// Hold waits until it has name, in the order of arrival. The name is free again when it is released or the lease ends.
-// Hold may return ErrLeaseLost, or the error of ctx.
+// Hold waits until it has name, in the order of arrival. The name is free again when it is released, or o.Delay after
+// the lease has ended. Hold may return ErrLeaseLost, or the error of ctx.
 //
 // A lease serves one Hold at a time. If a request goes unanswered, only the lease's end is sure to remove the key. Hold
 // or Release then end the lease, and the caller needs a new one.
 func Hold(ctx context.Context, s Store, lease *Lease, name string, o HoldOptions) (*Held, error) {
-	if o.ID == "" {
-		o.ID = rand.Text()
-	}
-	if strings.Contains(o.ID, "/") {
-		return nil, fmt.Errorf("holder %q: expected an ID without /", o.ID)
-	}
-
-	h := &Held{Key: name + "/" + o.ID, store: s, lease: lease}
+	h := &Held{Key: name + "/" + rand.Text(), store: s, name: name, options: o, lease: lease}
 	bounded, cancel := lease.bound(ctx)
 	defer cancel()
 
-	err := h.contend(bounded, name, o)
-	if lease.alive.Err() != nil {
-		return nil, ErrLeaseLost
+	entry, err := h.contend(bounded)
+	if lease.ended() {
+		err = ErrLeaseLost
 	}
 	if err != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), withdrawTimeout)
 		defer cancel()
 
-		_ = h.withdraw(ctx) // the lease has ended if this fails
+		_ = h.withdraw(ctx) // The lease has ended if this fails.
 		return nil, err
 	}
 
-	held, end := context.WithCancel(lease.alive)
-	h.done = held.Done()
-	h.end = end
-
-	h.watch = sync.OnceFunc(func() {
-		go func() {
-			_ = s.Await(held, h.Key, h.Version)
-			end()
-		}()
-	})
-
+	h.begin(entry)
 	return h, nil
 }
 
-func (h *Held) contend(ctx context.Context, name string, o HoldOptions) error {
-	state, err := h.join(ctx, name, o)
+// contend joins the queue, and returns this contender's entry once it has the name.
+func (h *Held) contend(ctx context.Context) (Holder, error) {
+	queue, err := h.readQueue(ctx, h.join)
 	for err == nil {
-		queue := queueOf(state, name)
 		place := slices.IndexFunc(queue, func(c Holder) bool { return c.Key == h.Key })
 		switch {
-		case place < 0:
-			return ErrLeaseLost
-
-		case queue[place].Lease != h.lease.id: // an earlier process had this ID, and its lease still runs
-			if o.NoWait {
-				return &BusyError{name, queue[:place+1]}
-			}
-
-			err = h.store.Await(ctx, h.Key, queue[place].Version)
-			if err == nil {
-				state, err = h.join(ctx, name, o)
-			}
-
-			continue
+		case place < 0 || queue[place].Lapsed:
+			return Holder{}, ErrLeaseLost
+		case !queue[place].Waiting:
+			return queue[place], nil
+		case h.options.NoWait:
+			return Holder{}, &BusyError{h.name, queue[:place]}
 		}
 
-		h.Token = queue[place].Token
-		h.Version = queue[place].Version
-
-		if !queue[place].Waiting {
-			return nil
-		}
-		if o.NoWait {
-			return &BusyError{name, queue[:place]}
+		if ahead := blocker(queue, place); ahead.Lapsed {
+			err = h.awaitClaim(ctx, ahead, queue[:place])
+		} else {
+			err = h.store.Await(ctx, ahead.Key, ahead.Version)
 		}
 
-		ahead := blocker(queue, place)
-		err = h.store.Await(ctx, ahead.Key, ahead.Version)
 		if err == nil {
-			state, err = insist(ctx, true, func() (State, error) { return h.store.List(ctx, name+"/") })
+			queue, err = h.readQueue(ctx, h.list)
 		}
 	}
 
-	return err
+	return Holder{}, err
 }
 
-// join adds the key unless it exists, and returns the queue.
-func (h *Held) join(ctx context.Context, name string, o HoldOptions) (State, error) {
-	mark := byte(markExclusive)
-	if o.Shared {
-		mark = markShared
-	}
-
-	t := Txn{
-		If:    map[string]Version{h.Key: 0},
-		Put:   map[string][]byte{h.Key: append([]byte{mark}, o.Data...)},
-		Lease: h.lease.id,
-		List:  name + "/",
-	}
-
-	return insist(ctx, !o.NoWait, func() (State, error) {
-		state, err := h.store.Commit(ctx, t)
-		if errors.Is(err, ErrChanged) {
-			state, err = h.store.List(ctx, t.List)
-		}
-		h.unsure = h.unsure || err != nil
-		return state, err
-	})
-}
-
-// insist calls request, and with wait repeats it until the store answers or ctx ends.
-func insist(ctx context.Context, wait bool, request func() (State, error)) (State, error) {
+// readQueue sends a request that returns the queue. A contender that may wait repeats it until the store answers.
+func (h *Held) readQueue(ctx context.Context, request func(context.Context) (State, error)) ([]Holder, error) {
 	for {
-		state, err := request()
-		if !wait || !errors.Is(err, ErrUnavailable) {
-			return state, err
+		h.confirmed = time.Now()
+		state, err := request(ctx)
+		if h.options.NoWait || !errors.Is(err, ErrUnavailable) {
+			return queueOf(state, h.name), err
 		}
 
 		if sleep.For(ctx, retryPause) != nil {
-			return State{}, errors.Join(ctx.Err(), err)
+			return nil, errors.Join(ctx.Err(), err)
 		}
 	}
 }
 
-// withdraw removes the key, or else ends the lease.
+func (h *Held) list(ctx context.Context) (State, error) { return h.store.List(ctx, h.name+"/") }
+
+// join adds this contender's keys unless they exist, and lists the queue.
+func (h *Held) join(ctx context.Context) (State, error) {
+	t := h.putKeys(h.lease)
+	t.If = map[string]Version{h.Key: 0}
+
+	state, err := h.store.Commit(ctx, t)
+	if errors.Is(err, ErrForbidden) {
+		// A voter of Drover 0.4.0 refuses claims. Beside such a voter, all voters filter early expiries instead.
+		t.PutUnleased = nil
+		state, err = h.store.Commit(ctx, t)
+	}
+	if errors.Is(err, ErrChanged) {
+		state, err = h.list(ctx)
+	}
+
+	h.unsure = h.unsure || err != nil
+	return state, err
+}
+
+// putKeys returns a transaction that writes this contender's entry and its claim, and lists the queue.
+func (h *Held) putKeys(lease *Lease) Txn {
+	mark := byte(markExclusive)
+	if h.options.Shared {
+		mark = markShared
+	}
+	entry := append([]byte{mark}, h.options.Data...)
+
+	t := Txn{Put: map[string][]byte{h.Key: entry}, Lease: lease.id, List: h.name + "/"}
+	if h.options.Delay > 0 {
+		t.PutUnleased = map[string][]byte{h.Key + ClaimSuffix: append([]byte{markClaim}, entry...)}
+	}
+
+	return t
+}
+
+// withdraw removes this contender's keys. If that fails, it ends the lease.
 func (h *Held) withdraw(ctx context.Context) error {
+	deletion := Txn{Delete: []string{h.Key}}
+	if h.options.Delay > 0 {
+		deletion.Delete = append(deletion.Delete, h.Key+ClaimSuffix)
+	}
+
 	if !h.unsure {
-		if h.Version == 0 {
-			return nil
-		}
-		if err := Delete(ctx, h.store, h.Key, h.Version); err == nil || errors.Is(err, ErrChanged) {
+		if _, err := h.store.Commit(ctx, deletion); err == nil {
 			return nil
 		}
 	}
 
-	return h.lease.Revoke(ctx)
-}
+	// The lease ends first, so that a late request to join can't bring the claim back.
+	if err := h.lease.Revoke(ctx); err != nil || h.options.Delay == 0 {
+		return err
+	}
 
-// Lost returns a channel that is closed when the name is released, the lease is lost, or the key is deleted.
-func (h *Held) Lost() <-chan struct{} {
-	h.watch()
-	return h.done
-}
-
-// Release frees the name. After an error, the name is free when the lease expires.
-func (h *Held) Release(ctx context.Context) error {
-	h.end()
-	return h.withdraw(ctx)
+	_, err := h.store.Commit(ctx, deletion)
+	return err
 }

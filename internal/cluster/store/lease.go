@@ -29,6 +29,7 @@ type Lessor interface {
 // Detach is called, or until it is lost.
 type Lease struct {
 	id     LeaseID
+	ttl    time.Duration
 	lessor Lessor
 	alive  context.Context
 	end    context.CancelFunc
@@ -41,21 +42,24 @@ type Lease struct {
 // NewLease starts renewing a lease. It is for implementations of Store. asked is a time before the request that granted
 // or last renewed the lease.
 func NewLease(lessor Lessor, id LeaseID, ttl time.Duration, asked time.Time) *Lease {
-	l := &Lease{id: id, lessor: lessor, until: asked.Add(ttl)}
+	l := &Lease{id: id, ttl: ttl, lessor: lessor, until: asked.Add(ttl)}
 	l.alive, l.end = context.WithCancel(context.Background())
-	go l.renew(ttl)
+	go l.renew()
 	return l
 }
 
-func (l *Lease) renew(ttl time.Duration) {
+// renewalInterval returns how often to renew what lasts for ttl. Renewals write nothing to disk. Frequent ones leave most
+// of the time for an election in the store.
+func renewalInterval(ttl time.Duration) time.Duration { return min(ttl/5, 2*time.Second) }
+
+func (l *Lease) renew() {
 	defer l.end()
 
 	// The timer does not depend on a request that hangs.
 	expiry := time.AfterFunc(time.Until(l.Until()), l.end)
 	defer expiry.Stop()
 
-	// Renewals write nothing to disk. Frequent ones leave most of the lease for an election in the store.
-	interval := min(ttl/5, 2*time.Second)
+	interval := renewalInterval(l.ttl)
 	for pause := interval; sleep.For(l.alive, pause) == nil; {
 		asked := time.Now()
 		granted, err := l.lessor.Renew(l.alive, l.id, l.strict.Load())
@@ -68,7 +72,7 @@ func (l *Lease) renew(ttl time.Duration) {
 			return
 		default:
 			l.mu.Lock()
-			l.until = asked.Add(min(granted, ttl))
+			l.until = asked.Add(min(granted, l.ttl))
 			l.mu.Unlock()
 			expiry.Reset(time.Until(l.Until()))
 			pause = interval
@@ -79,11 +83,11 @@ func (l *Lease) renew(ttl time.Duration) {
 // ID returns the lease's name in the store.
 func (l *Lease) ID() LeaseID { return l.id }
 
-// Strict makes a quorum confirm each renewal, which costs a read. Call it right after Grant if safety depends on Until.
+// Strict makes a quorum confirm each renewal, which costs a read. Call it right after Grant.
 func (l *Lease) Strict() { l.strict.Store(true) }
 
-// Until returns the earliest time at which the store may let the lease expire. Without Strict, a deposed leader of the
-// store can move it too far.
+// Until returns the earliest time at which the store should let the lease expire. Without Strict, a deposed leader of the
+// store can move it too far. A leader that wakes from a freeze may end any lease sooner.
 func (l *Lease) Until() time.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -93,6 +97,8 @@ func (l *Lease) Until() time.Time {
 // Lost returns a channel that is closed when Until has passed, the store has ended the lease, or Revoke or Detach was
 // called. Leases don't expire while the store has no quorum, so Store.Resume may still find a lost one.
 func (l *Lease) Lost() <-chan struct{} { return l.alive.Done() }
+
+func (l *Lease) ended() bool { return l.alive.Err() != nil }
 
 // Revoke ends the lease and deletes its keys. After an error, they go when the lease expires.
 func (l *Lease) Revoke(ctx context.Context) error {

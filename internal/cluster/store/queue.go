@@ -1,15 +1,18 @@
 package store
 
 import (
+	"bytes"
 	"cmp"
 	"slices"
 	"strings"
 )
 
-// A contender's key is NAME/ID. Its value is one of these letters, followed by the contender's data.
+// A contender's entry has the key NAME/ID. Its value is markShared or markExclusive, and then the contender's data. The
+// value of a claim is markClaim and then the entry's value, so Drover 0.4.0 skips it.
 const (
 	markShared    = 's'
 	markExclusive = 'x'
+	markClaim     = 'c'
 )
 
 // A Holder is one contender for a name: it has the name, or waits for it.
@@ -18,9 +21,11 @@ type Holder struct {
 	Data     []byte
 	Shared   bool
 	Waiting  bool
-	Token    int64 // see Held
-	Key      string
-	Version  Version
+	Claimed  bool    // it has a claim: see ClaimSuffix
+	Lapsed   bool    // its lease has ended, and only its claim is left
+	Token    int64   // see Held
+	Key      string  // of its entry
+	Version  Version // of its entry, or of its claim if it has lapsed
 	Lease    LeaseID
 }
 
@@ -28,22 +33,9 @@ type Holder struct {
 func Holders(s State) []Holder {
 	var all []Holder
 	for _, v := range s.Values {
-		slash := strings.LastIndexByte(v.Key, '/')
-		hasMark := len(v.Data) > 0 && (v.Data[0] == markShared || v.Data[0] == markExclusive)
-		if slash < 0 || !hasMark {
-			continue
+		if h, ok := contenderAt(s, v); ok {
+			all = append(all, h)
 		}
-
-		all = append(all, Holder{
-			Name:    v.Key[:slash],
-			ID:      v.Key[slash+1:],
-			Data:    v.Data[1:],
-			Shared:  v.Data[0] == markShared,
-			Token:   int64(v.Created),
-			Key:     v.Key,
-			Version: v.Version,
-			Lease:   v.Lease,
-		})
 	}
 
 	slices.SortStableFunc(all, func(a, b Holder) int {
@@ -59,6 +51,42 @@ func Holders(s State) []Holder {
 	}
 
 	return all
+}
+
+// contenderAt returns the contender for which v stands: v is its entry, or its claim if the entry is gone.
+func contenderAt(s State, v Value) (_ Holder, ok bool) {
+	key, isClaim := strings.CutSuffix(v.Key, ClaimSuffix)
+	slash := strings.LastIndexByte(key, '/')
+	if slash < 0 {
+		return Holder{}, false
+	}
+
+	h := Holder{Name: key[:slash], ID: key[slash+1:], Token: int64(v.Created), Key: key, Version: v.Version, Lease: v.Lease}
+
+	// A holder that has rejoined has a newer entry, so the claim decides its place.
+	if claim := s.Find(key + ClaimSuffix); claim.Version != 0 {
+		h.Claimed = true
+		h.Token = int64(claim.Created)
+	}
+
+	value := v.Data
+	if isClaim {
+		value = bytes.TrimPrefix(value, []byte{markClaim})
+	}
+
+	hasMark := len(value) > 0 && (value[0] == markShared || value[0] == markExclusive)
+	if hasMark {
+		h.Shared = value[0] == markShared
+		h.Data = value[1:]
+	}
+
+	// A damaged claim counts too, or nothing would ever delete it.
+	if isClaim {
+		h.Lapsed = s.Find(key).Version == 0
+		return h, h.Lapsed
+	}
+
+	return h, hasMark
 }
 
 // queueOf returns the contenders for one name, in order.

@@ -45,13 +45,14 @@ func (s State) Find(key string) Value {
 	return s.Values[i]
 }
 
-// A Txn is a set of changes that happen together, or not at all. No key may be in both Put and Delete.
+// A Txn is a set of changes that happen together, or not at all. It may change each key only once.
 type Txn struct {
-	If     map[string]Version // the version that each key must have
-	Put    map[string][]byte
-	Lease  LeaseID // the keys of Put are deleted when this lease ends
-	Delete []string
-	List   string // a prefix to read after the changes
+	If          map[string]Version // the version that each key must have
+	Put         map[string][]byte
+	Lease       LeaseID           // the keys of Put are deleted when this lease ends
+	PutUnleased map[string][]byte // as Put, but these keys outlast Lease
+	Delete      []string
+	List        string // a prefix to read after the changes
 }
 
 var (
@@ -59,6 +60,9 @@ var (
 	ErrChanged = errors.New("another machine has changed it in the meantime")
 	// ErrUnavailable means that no quorum answered in time. A change may still take effect.
 	ErrUnavailable = errors.New("the cluster has no quorum, or this machine can't reach it")
+	// ErrForbidden means that this machine's role may not write a key, and nothing has changed. Voters since Drover 0.4.0
+	// send these words after the role.
+	ErrForbidden = errors.New("does not allow this write")
 	// ErrLeaseLost means that a lease has expired or was revoked.
 	ErrLeaseLost = errors.New("the lease has ended")
 )

@@ -17,7 +17,8 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// An expiryFilter keeps a former leader from expiring leases.
+// An expiryFilter keeps a former leader from expiring leases. Only the locks of Drover 0.4.0 and earlier need that,
+// because they have no delay.
 //
 // A leader that wakes from a freeze finds that all leases have run out, although the next leader has renewed them. It
 // revokes them, and raft forwards that to the next leader. etcd's check (its issue 15247) misses this, because raft's
@@ -25,7 +26,8 @@ import (
 //
 // etcd has no hook for proposals. The filter reads the peers' protocol, which is the same across etcd's versions.
 type expiryFilter struct {
-	calls sync.Map // its keys are the *pb.LeaseRevokeRequest that clients are waiting for
+	needed func() bool // if not, the filter changes no message
+	calls  sync.Map    // its keys are the *pb.LeaseRevokeRequest that clients are waiting for
 }
 
 // track is a gRPC interceptor that notes a client's revocation while it runs.
@@ -54,7 +56,7 @@ func (f *expiryFilter) wrap(peers http.Handler) http.Handler {
 		case path.Dir(r.URL.Path) == rafthttp.RaftStreamPrefix+"/message":
 			w = &messageStream{ResponseWriter: w, Flusher: w.(http.Flusher), edit: f.cancelExpiry}
 
-		case r.URL.Path == rafthttp.RaftPrefix:
+		case r.URL.Path == rafthttp.RaftPrefix && f.needed():
 			data, err := io.ReadAll(r.Body)
 			if err != nil {
 				http.Error(w, err.Error(), http.StatusBadRequest)
@@ -79,6 +81,11 @@ func (f *expiryFilter) wrap(peers http.Handler) http.Handler {
 // the message, etcd would wait 7 seconds before it sends the next expiries, and might lead again by
 // then.
 func (f *expiryFilter) cancelExpiry(data []byte) (_ []byte, err error) {
+	// A stream outlasts an upgrade, so the need is checked for each message.
+	if !f.needed() {
+		return data, nil
+	}
+
 	m, request := parseRevocation(data)
 	if m == nil || f.requested(request.GetLeaseRevoke().GetID()) {
 		return data, nil

@@ -54,7 +54,9 @@ func otherMessages(t *testing.T) [][]byte {
 
 func TestPostedRevocationIsDropped(t *testing.T) {
 	var got [][]byte
-	handler := new(expiryFilter).wrap(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	needed := true
+	f := expiryFilter{needed: func() bool { return needed }}
+	handler := f.wrap(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		data, err := io.ReadAll(r.Body)
 		must.NoError(t, err)
 		got = append(got, data)
@@ -74,13 +76,18 @@ func TestPostedRevocationIsDropped(t *testing.T) {
 	}
 
 	post(iotest.ErrReader(io.ErrUnexpectedEOF), http.StatusBadRequest)
-	if want := otherMessages(t); !slices.EqualFunc(got, want, bytes.Equal) {
+
+	needed = false
+	post(bytes.NewReader(revocation(t, 8)), http.StatusNoContent)
+
+	if want := append(otherMessages(t), revocation(t, 8)); !slices.EqualFunc(got, want, bytes.Equal) {
 		t.Errorf("etcd got %x, want %x", got, want)
 	}
 }
 
 func TestStreamCancelsExpiries(t *testing.T) {
-	var f expiryFilter
+	needed := true
+	f := expiryFilter{needed: func() bool { return needed }}
 	check := func(status int, sent, want []byte) {
 		t.Helper()
 
@@ -114,4 +121,7 @@ func TestStreamCancelsExpiries(t *testing.T) {
 	must.NoError(t, err)
 	check(http.StatusOK, stream(7, 8), stream(0, 0))
 	check(http.StatusGone, []byte("removed member"), []byte("removed member"))
+
+	needed = false
+	check(http.StatusOK, stream(7, 8), stream(7, 8))
 }

@@ -16,8 +16,7 @@ import (
 )
 
 // serve connects the gate to etcd's two protocols: HTTP for peers, and gRPC for clients.
-func serve(e *embed.Etcd, g *gate, check interceptor) (stop func()) {
-	var expiries expiryFilter
+func serve(e *embed.Etcd, g *gate, check interceptor, expiries *expiryFilter) (stop func()) {
 	peers := &http.Server{
 		Handler:     expiries.wrap(etcdhttp.NewPeerHandler(e.GetLogger(), e.Server)),
 		ReadTimeout: 5 * time.Minute, // as in etcd: a snapshot is one request

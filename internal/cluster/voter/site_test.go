@@ -24,10 +24,11 @@ import (
 
 // A site is a set of voters on loopback ports. All of them and their clients share one self-signed certificate.
 type site struct {
-	t       testing.TB
-	pemFile string
-	config  *tls.Config
-	revoked atomic.Bool // refuses clients
+	t        testing.TB
+	pemFile  string
+	config   *tls.Config
+	revoked  atomic.Bool // refuses clients
+	filtered atomic.Bool // filters expiries
 
 	mu        sync.Mutex
 	endpoints []string
@@ -62,6 +63,8 @@ func (s *site) options() voter.Options {
 	}
 
 	o.Authorize = func(context.Context, tls.ConnectionState, voter.Data, any) error { return nil }
+	o.FilterExpiries = s.filtered.Load
+
 	var err error
 	o.Listener, err = net.Listen("tcp", "127.0.0.1:0")
 	must.NoError(s.t, err)

@@ -46,6 +46,8 @@ type Options struct {
 	Admit func(cs tls.ConnectionState, raft bool) error
 	// Authorize decides about each request of a client.
 	Authorize Authorizer
+	// FilterExpiries reports whether some client needs its lease to last the full time: see expiryFilter.
+	FilterExpiries func() bool
 	// etcd dials its peers with these PEM files. It reads the certificate and the key for each handshake.
 	CertFile, KeyFile, CAFile string
 
@@ -91,7 +93,7 @@ func Start(o Options) (*Voter, error) {
 	}
 
 	v := &Voter{etcd: e, gate: newGate(l, o), done: make(chan struct{})}
-	stopServing := serve(e, v.gate, interceptor{o.Authorize, serverData{e.Server}})
+	stopServing := serve(e, v.gate, interceptor{o.Authorize, serverData{e.Server}}, &expiryFilter{needed: o.FilterExpiries})
 	v.stop = sync.OnceFunc(func() {
 		e.Server.HardStop() // Stop would try to hand over, and wait for seconds if no peer answers
 		v.gate.close()

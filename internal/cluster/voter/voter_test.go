@@ -124,6 +124,7 @@ func TestSlowFollowerExpiresNoLease(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 	s := newSite(t)
+	s.filtered.Store(true)
 	s.start(s.options())
 	o, follower := s.join(s.client())
 	c := etcd.Dial(etcd.Options{TLS: s.tls, Endpoints: func() []string { return []string{o.Address.String()} }})

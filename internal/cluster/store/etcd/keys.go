@@ -98,10 +98,7 @@ func (c *Client) txn(t store.Txn) *pb.TxnRequest {
 		})
 	}
 
-	for key, data := range t.Put {
-		put := &pb.PutRequest{Key: c.key(key).Key, Value: data, Lease: int64(t.Lease)}
-		r.Success = append(r.Success, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
-	}
+	r.Success = slices.Concat(c.puts(t.Put, t.Lease), c.puts(t.PutUnleased, 0))
 
 	for _, key := range t.Delete {
 		remove := &pb.DeleteRangeRequest{Key: c.key(key).Key}
@@ -113,4 +110,12 @@ func (c *Client) txn(t store.Txn) *pb.TxnRequest {
 	}
 
 	return r
+}
+
+func (c *Client) puts(values map[string][]byte, lease store.LeaseID) (operations []*pb.RequestOp) {
+	for key, data := range values {
+		put := &pb.PutRequest{Key: c.key(key).Key, Value: data, Lease: int64(lease)}
+		operations = append(operations, &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: put}})
+	}
+	return operations
 }

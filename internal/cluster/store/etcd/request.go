@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -213,10 +214,19 @@ func translate(err error) error {
 		return store.ErrLeaseLost
 	}
 	if status.Code(err) == codes.PermissionDenied {
-		return errors.New("etcd refuses: " + status.Convert(err).Message())
+		return refusal(status.Convert(err).Message())
 	}
 
 	return err
+}
+
+// A refusal is a voter's reason to deny a request. All have the same status, so only the words tell them apart.
+type refusal string
+
+func (r refusal) Error() string { return "etcd refuses: " + string(r) }
+
+func (r refusal) Is(target error) bool {
+	return target == store.ErrForbidden && strings.Contains(string(r), target.Error())
 }
 
 // unavailable wraps store.ErrUnavailable, and also the error of ctx if it has ended.

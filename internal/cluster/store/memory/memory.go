@@ -4,6 +4,7 @@ package memory
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -106,20 +107,8 @@ func (s *Server) commit(t store.Txn) (store.State, error) {
 	}
 
 	s.version++
-	for key, data := range t.Put {
-		created := s.values[key].Created
-		if created == 0 {
-			created = s.version
-		}
-
-		s.values[key] = store.Value{
-			Key:     key,
-			Data:    bytes.Clone(data),
-			Version: s.version,
-			Created: created,
-			Lease:   t.Lease,
-		}
-	}
+	s.put(t.Put, t.Lease)
+	s.put(t.PutUnleased, 0)
 
 	for _, key := range t.Delete {
 		delete(s.values, key)
@@ -131,4 +120,16 @@ func (s *Server) commit(t store.Txn) (store.State, error) {
 	}
 
 	return s.list(t.List), nil
+}
+
+func (s *Server) put(values map[string][]byte, lease store.LeaseID) {
+	for key, data := range values {
+		s.values[key] = store.Value{
+			Key:     key,
+			Data:    bytes.Clone(data),
+			Version: s.version,
+			Created: cmp.Or(s.values[key].Created, s.version),
+			Lease:   lease,
+		}
+	}
 }

@@ -21,6 +21,7 @@ const longLease = 10 * time.Minute
 func Run(t *testing.T, s store.Store) {
 	for name, check := range map[string]func(*testing.T, store.Store){
 		"transactions": transactions, "watch": watch, "leases": leases, "queue": queue, "exclusion": exclusion, "resume": resume,
+		"claims": claims,
 	} {
 		t.Run(name, func(t *testing.T) { check(t, s) })
 	}
@@ -255,23 +256,36 @@ func exclusion(t *testing.T, s store.Store) {
 }
 
 func resume(t *testing.T, s store.Store) {
+	before := grant(t, s)
+	before.Detach()
+
+	after := must(s.Resume(t.Context(), before.ID()))(t)
+	defer after.Detach()
+
+	if after.ID() != before.ID() || after.Until().Before(before.Until()) {
+		t.Errorf("lease %d lasts until %v, want %d until after %v", after.ID(), after.Until(), before.ID(), before.Until())
+	}
+}
+
+func claims(t *testing.T, s store.Store) {
 	ctx := t.Context()
-	l := grant(t, s)
-	me := store.HoldOptions{ID: "me", NoWait: true}
-	before := must(store.Hold(ctx, s, l, "resume", me))(t)
+	options := store.HoldOptions{NoWait: true, Delay: longLease}
+	first := must(store.Hold(ctx, s, grant(t, s), "claim", options))(t)
 
-	l.Detach()
-	<-before.Lost()
+	first.Abandon()
+	want(t, "revoking", first.Lease().Revoke(ctx), nil)
 
-	_, err := store.Hold(ctx, s, grant(t, s), "resume", me)
-	if _, ok := errors.AsType[*store.BusyError](err); !ok {
-		t.Fatalf("the same ID with another lease: got %v, want it busy", err)
+	_, err := store.Hold(ctx, s, grant(t, s), "claim", options)
+	busy, ok := errors.AsType[*store.BusyError](err)
+	if !ok || !busy.Ahead[0].Lapsed || busy.Ahead[0].Token != first.Token {
+		t.Fatalf("after the holder's lease: got %#v, want the lapsed holder ahead", err)
 	}
 
-	l = must(s.Resume(ctx, l.ID()))(t)
-	defer l.Detach()
+	want(t, "sweeping", store.Sweep(ctx, s, busy.Ahead, 0), nil)
+	second := must(store.Hold(ctx, s, grant(t, s), "claim", options))(t)
+	want(t, "releasing", second.Release(ctx), nil)
 
-	if after := must(store.Hold(ctx, s, l, "resume", me))(t); after.Token != before.Token {
-		t.Errorf("token %d after the restart, want %d", after.Token, before.Token)
+	if left := text(must(s.List(ctx, "claim/"))(t)); left != "" {
+		t.Errorf("keys are left: %s", left)
 	}
 }
