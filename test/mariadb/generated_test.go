@@ -44,10 +44,12 @@ func TestSlowGeneratedClones(t *testing.T) {
 	db1, db2 := generatedSite(t)
 	db2.start()
 	cloneGenerated(t, db1, db2, db2.ok)
-	db1.sql("SET GLOBAL sql_select_limit=1")
-	db2.refuses("sql_select_limit=DEFAULT; the data of db2 is unchanged", "rejoin", "--clone")
-	db1.sql("SET GLOBAL sql_select_limit=DEFAULT")
+
 	if !onMySQL {
+		db1.sql("SET GLOBAL sql_select_limit=1")
+		db2.refuses("sql_select_limit=DEFAULT; the data of db2 is unchanged", "rejoin", "--clone")
+		db1.sql("SET GLOBAL sql_select_limit=DEFAULT")
+
 		db1.sql(`CREATE DATABASE old; CREATE TABLE old.t (a INT, s BIGINT UNSIGNED AS ROW START, e BIGINT UNSIGNED AS ROW END, PERIOD FOR SYSTEM_TIME (s, e))
 			WITH SYSTEM VERSIONING; INSERT INTO old.t (a) VALUES (1); UPDATE old.t SET a=2`)
 		db2.refuses("by time; the data of db2 is unchanged", "rejoin", "--clone")

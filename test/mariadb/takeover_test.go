@@ -27,8 +27,7 @@ func tutorialPair(t *testing.T) *site {
 	return s
 }
 
-// mysqldump can't read the routines of a database with an apostrophe in its name.
-var odd = either("`a ``b'店`", "`a ``b店`")
+const odd = "`a ``b'店`"
 
 // everyKind is what a clone must copy exactly.
 var everyKind = either(everyKindOfMariaDB, strings.NewReplacer(

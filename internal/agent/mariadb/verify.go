@@ -10,7 +10,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
-	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
@@ -165,33 +164,17 @@ func (c *Cluster) compareLive(
 		return !chosen || object.Database == "drover" || object.Path() == "drover" || c.config.skips(object)
 	}
 
-	var sessions servers
-	defer func() { sessions.inParallel(func(s *server) { s.markDown(errNotConnected) }) }()
-
-	open := func(s *server) (*session.Session, error) {
-		second := &server{State: topology.State{Member: s.Member}}
-		if err := c.connect(ctx, second); err != nil {
-			return nil, err
-		}
-		sessions = append(sessions, second)
-		return second.Session, second.Exec(ctx, fmt.Sprint(compare.Settings, "; SET sql_log_bin=", s == p)) // see lockTables
-	}
-
-	reader, err1 := open(p)
-	locker, err2 := open(p)
-	if err := cmp.Or(err, err1, err2); err != nil {
-		return nil, err
-	}
-
 	pace := newPacer(p)
-	live := &compare.Live{
-		Scope:      scope,
-		Primary:    reader,
-		Locker:     locker,
-		Wait:       o.Wait,
-		TablesOnly: o.partial(),
-		Rest:       pace.rest,
-		Progress:   c.meter.Set,
+	live := &compare.Live{Scope: scope, Wait: o.Wait, TablesOnly: o.partial(), Rest: pace.rest, Progress: c.meter.Set}
+
+	sessions := verifySessions{cluster: c, primary: p, live: live}
+	defer sessions.close()
+
+	var readerErr, lockerErr error
+	live.Primary, readerErr = sessions.openReader(ctx, p)
+	live.Locker, lockerErr = sessions.open(ctx, p)
+	if err := cmp.Or(err, readerErr, lockerErr); err != nil {
+		return nil, err
 	}
 
 	for _, s := range c.servers.without(p) {
@@ -200,7 +183,7 @@ func (c *Cluster) compareLive(
 		}}
 		r.Err = s.checkApplies(p)
 		if r.Err == nil {
-			r.Session, r.Err = open(s)
+			r.Session, r.Err = sessions.openReader(ctx, s)
 		}
 
 		live.Replicas = append(live.Replicas, r)

@@ -90,7 +90,7 @@ func (mariaDialect) pack(ctx context.Context, j Job, c *Conn, w io.Writer, p *Pa
 
 	err = frozen
 	if err == nil {
-		err = p.note(ctx, c, j.Data, j.Noting(int64(len(p.Tables))))
+		err = p.noteBesideSite(ctx, j, c)
 	}
 	if err != nil {
 		return fmt.Errorf("note the tables' checksums: %w", err)

@@ -93,7 +93,7 @@ func (m *Moment) noteLocked(ctx context.Context, c *Conn, t *Table, left time.Du
 		if err := c.exec(ctx, c.sql.timeLimit(left/2)); err != nil {
 			return err
 		}
-		if err := noteTable(ctx, c, t); err != nil {
+		if err := noteTable(ctx, c, c.measure, t); err != nil {
 			return err
 		}
 	}
@@ -107,10 +107,10 @@ func (m *Moment) noteLocked(ctx context.Context, c *Conn, t *Table, left time.Du
 
 // note checksums the InnoDB tables as they were at the instant of the backup. It reads them in the transaction that
 // Moment.freeze opened on c, so the site can keep writing. It reports each table to the progress callback count.
-func (m *Moment) note(ctx context.Context, c *Conn, data string, count tool.Counter) error {
+func (m *Moment) note(ctx context.Context, c *Conn, measure measureFunc, data string, count tool.Counter) error {
 	for i := range m.Tables {
 		if t := &m.Tables[i]; t.Sum == "" && t.Unnoted == "" {
-			if err := noteTable(ctx, c, t); err != nil {
+			if err := noteTable(ctx, c, measure, t); err != nil {
 				return err
 			}
 			if definitionOf(data, *t) != m.definitions[t.file] {
@@ -133,10 +133,16 @@ func (t *Table) altered() {
 	t.Unnoted = "it was altered, renamed or dropped during the backup"
 }
 
-func noteTable(ctx context.Context, c *Conn, t *Table) error {
-	noted, err := c.measure(ctx, *t)
+// A measureFunc returns a table with its row count and checksum.
+type measureFunc func(context.Context, Table) (Table, error)
+
+// releaseTable ends the snapshot's lock on the table that it has read, so an ALTER does not wait for all the others.
+const releaseTable = "ROLLBACK TO SAVEPOINT moment"
+
+func noteTable(ctx context.Context, c *Conn, measure measureFunc, t *Table) error {
+	noted, err := measure(ctx, *t)
 	switch {
-	case sqlconn.IsServerError(err):
+	case sqlconn.IsServerError(err), gaveWay(err):
 		t.Unnoted = err.Error()
 		t.Damaged = damaged(err)
 	case err != nil:
@@ -145,6 +151,5 @@ func noteTable(ctx context.Context, c *Conn, t *Table) error {
 		*t = noted
 	}
 
-	// This releases the table, so an ALTER does not wait for all the others.
-	return c.exec(ctx, c.sql.timeLimit(0), "ROLLBACK TO SAVEPOINT moment")
+	return c.exec(ctx, c.sql.timeLimit(0), releaseTable)
 }

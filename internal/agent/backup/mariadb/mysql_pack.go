@@ -219,5 +219,5 @@ func (k *cloning) noteCopy(ctx context.Context, s *Scratch, m *Moment) error {
 		return err
 	}
 
-	return m.note(ctx, s.Conn, k.data, k.Noting(int64(len(m.Tables))))
+	return m.note(ctx, s.Conn, s.measure, k.data, k.Noting(int64(len(m.Tables))))
 }

@@ -54,7 +54,7 @@ func (k *cloning) noteLive(ctx context.Context) error {
 		return c.exec(ctx, "ROLLBACK")
 	}
 
-	if err := k.snapshot.note(ctx, c, k.Data, k.Noting(int64(len(k.snapshot.Tables)))); err != nil {
+	if err := k.snapshot.noteBesideSite(ctx, k.Job, c); err != nil {
 		return err
 	}
 
@@ -68,7 +68,7 @@ const lockWait = 20 * time.Second
 // statements, and the site then waits for the lock. So lockAll does not try while a statement has
 // run for over a second.
 func (c *Conn) lockAll(ctx context.Context) (bool, error) {
-	if err := c.exec(ctx, "SET lock_wait_timeout=2"); err != nil {
+	if err := c.exec(ctx, "SET lock_wait_timeout=1"); err != nil {
 		return false, err
 	}
 

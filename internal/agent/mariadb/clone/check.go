@@ -63,15 +63,15 @@ func (s *Server) checkEngines(ctx context.Context, p *Server) error {
 	return nil
 }
 
-// checkSelectLimit returns an error if the server's sql_select_limit would cut short a list that the dump program
+// checkDump returns an error if the server's sql_select_limit would cut short a list that mariadb-dump
 // reads. The program can't override that setting.
-func (s *Server) checkSelectLimit(ctx context.Context) error {
+func (mariaDB) checkDump(ctx context.Context, s *Server) error {
 	r, err := s.One(ctx, "SELECT @@global.sql_select_limit most")
 	if r == nil || r.Uint("most") > math.MaxInt32 {
 		return err
 	}
 
-	longest, err := s.One(ctx, `SELECT GREATEST(100, (SELECT COUNT(*) FROM information_schema.tables WHERE table_schema `+session.UserSchemas+`),
+	longest, err := s.One(ctx, `SELECT GREATEST(100,
 		(SELECT MAX(table_rows) FROM information_schema.tables WHERE table_schema='mysql' AND table_name NOT RLIKE '^help|_stats$|_log$')) n`)
 	if longest.Uint("n") > r.Uint("most") {
 		return fmt.Errorf("%s has sql_select_limit=%s, which would cut its dump short: there, run SET GLOBAL sql_select_limit=DEFAULT",
@@ -84,7 +84,7 @@ func (s *Server) checkSelectLimit(ctx context.Context) error {
 // OpenMemoryTables makes a restarted MySQL log that its MEMORY tables are empty. If a dump caused those log entries,
 // they would look like a write during the clone. Errors are left for the dump to report.
 func (s *Server) OpenMemoryTables(ctx context.Context) {
-	_, tables, _ := s.tables(ctx)
+	tables, _ := s.tables(ctx)
 	for _, t := range tables {
 		if t["engine"] == "MEMORY" {
 			_, _ = s.One(ctx, "SELECT 1 FROM "+tableName(t)+" LIMIT 1")

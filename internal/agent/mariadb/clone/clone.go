@@ -32,17 +32,27 @@ type Server struct {
 	Scope func(context.Context) (compare.Scope, error)
 }
 
-// withSession runs job in a new session with s. The job's snapshot, locks and settings end with that session.
-func (s *Server) withSession(ctx context.Context, job func(*Server) error) error {
+// connectAgain returns s with a new session.
+func (s *Server) connectAgain(ctx context.Context) (*Server, error) {
 	conn, err := s.Connect(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	defer conn.Close()
 
 	second := *s
 	second.Session = conn
-	return job(&second)
+	return &second, nil
+}
+
+// withSession runs job in a new session with s. The job's snapshot, locks and settings end with that session.
+func (s *Server) withSession(ctx context.Context, job func(*Server) error) error {
+	second, err := s.connectAgain(ctx)
+	if err != nil {
+		return err
+	}
+	defer second.Close()
+
+	return job(second)
 }
 
 // A Cloner dumps servers, and loads dumps into the local server. It has no state of its own.

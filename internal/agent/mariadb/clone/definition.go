@@ -8,76 +8,56 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
-	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// dumpTables runs a dump of definitions, and repairs it. The dump's own sql_mode would refuse a
-// default such as 31 February.
-func (s *Server) dumpTables(ctx context.Context, w io.Writer, dump func(io.Writer) error) error {
-	var text strings.Builder
-	if err := dump(&text); err != nil {
+// scratchSettings let a session create the temporary table that tabledef needs.
+const scratchSettings = "default_tmp_storage_engine=InnoDB /*!80013 , sql_require_primary_key=0 */"
+
+// writeDefinition writes the SQL that creates an empty table or a sequence.
+func (s *Server) writeDefinition(ctx context.Context, w io.Writer, table sqlconn.Row) error {
+	kind := "TABLE"
+	if isSequence(table) {
+		kind = "SEQUENCE"
+	}
+
+	shown, err := s.One(ctx, "SHOW CREATE "+kind+" "+tableName(table))
+	if err != nil {
 		return err
 	}
 
-	const mode = "SQL_MODE='NO_AUTO_VALUE_ON_ZERO"
-	repaired := strings.Replace(tabledef.Fillable(text.String()), mode, mode+",ALLOW_INVALID_DATES", 1)
-	if _, err := io.WriteString(w, repaired); err != nil {
-		return err
+	create, err := s.correct(ctx, table, tabledef.Fillable(shown["Create Table"]))
+	if err != nil {
+		return fmt.Errorf("read its definition: %w", err)
 	}
 
-	return s.redefine(ctx, w)
+	_, err = fmt.Fprintf(w, "USE %s;\nDROP %s IF EXISTS %s;\n%s;\n",
+		sqlconn.QuoteName(table["db"]), kind, sqlconn.QuoteName(table["name"]), create)
+	return err
 }
 
-// redefine writes SQL that replaces the empty tables whose definitions a dump program gets wrong.
-func (s *Server) redefine(ctx context.Context, w io.Writer) error {
-	return s.withSession(ctx, func(s *Server) error {
-		columns := map[string][]sqlconn.Row{}
-		err := s.Exec(ctx, compare.Settings+"; SET default_tmp_storage_engine=InnoDB /*!80013 , sql_require_primary_key=0 */")
-		if err != nil {
-			return err
-		}
-
-		err = s.Each(ctx, func(r sqlconn.Row) {
-			name := sqlconn.QuoteName(r["db"], r["tbl"])
-			columns[name] = append(columns[name], r)
-		}, tabledef.Columns+` WHERE (data_type='float' AND column_default RLIKE '[1-9]' OR INSTR(column_type, '?') OR INSTR(column_default, '?'))
-			AND table_schema `+session.UserSchemas)
-
-		for name, list := range columns {
-			if err := s.redefineTable(ctx, w, name, list); err != nil {
-				return fmt.Errorf("read the definition of %q: %w", name, err)
-			}
-		}
-
-		return err
-	})
-}
-
-// redefineTable writes SQL that creates a table again, with the exact definitions of the given columns.
-func (s *Server) redefineTable(ctx context.Context, w io.Writer, name string, columns []sqlconn.Row) error {
-	shown, err := s.One(ctx, "SHOW CREATE TABLE "+name)
-	create := tabledef.Fillable(shown["Create Table"])
-	if create == "" { // a view
-		return err
+// correct repairs the columns that SHOW CREATE TABLE gets wrong.
+func (s *Server) correct(ctx context.Context, table sqlconn.Row, create string) (string, error) {
+	columns, err := s.Query(ctx, tabledef.Columns+` WHERE table_schema=? AND table_name=?
+		AND (data_type='float' AND column_default RLIKE '[1-9]' OR INSTR(column_type, ?) OR INSTR(column_default, ?))`,
+		table["db"], table["name"], "?", "?")
+	if err != nil {
+		return "", err
 	}
 
 	t := tabledef.Table{
-		Database: columns[0]["db"],
-		Name:     columns[0]["tbl"],
+		Database: table["db"],
+		Name:     table["name"],
 		Query:    func(ctx context.Context, query string) ([]sqlconn.Row, error) { return s.Query(ctx, query) },
 	}
 	for _, column := range columns {
 		if create, err = t.Correct(ctx, column, create); err != nil {
-			return err
+			return "", err
 		}
 	}
 
-	_, err = fmt.Fprintf(w, "%sUSE %s;\nDROP TABLE %s;\n%s;\n",
-		s.dialect().rowsPreamble(), sqlconn.QuoteName(t.Database), name, create)
-	return err
+	return create, nil
 }
 
 // writeDefiners writes SQL that creates the definers of nested views, as locked accounts. A view can be built
@@ -85,10 +65,7 @@ func (s *Server) redefineTable(ctx context.Context, w io.Writer, name string, co
 // dump's own accounts come into force too late for that, and then replace these accounts.
 func (s *Server) writeDefiners(ctx context.Context, w io.Writer, login string) error {
 	databases, databasesErr := s.Databases(ctx)
-
-	var views []sqlconn.Row
-	viewsErr := s.Each(ctx, func(r sqlconn.Row) { views = append(views, r) },
-		"SELECT table_schema db, table_name name, definer definer, view_definition body FROM information_schema.views WHERE table_schema "+session.UserSchemas)
+	views, viewsErr := s.views(ctx)
 
 	var text strings.Builder
 	for _, view := range views {

@@ -5,14 +5,21 @@ import (
 	"io"
 
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/gtid"
 )
 
 // A dialect has the steps of a clone that differ between MariaDB and MySQL.
 type dialect interface {
 	// checkCopy returns an error unless s can load a copy of p. upgrade reports whether the copy needs mariadb-upgrade.
 	checkCopy(s, p *Server) (upgrade bool, err error)
-	// dump writes all data of s to w as SQL, and describes it in the image.
-	dump(ctx context.Context, c *Cloner, s *Server, image *Image, w io.Writer) error
+	// checkDump returns an error if a setting of s would make its dump incomplete.
+	checkDump(ctx context.Context, s *Server) error
+	// freeze keeps all sessions from creating, altering or dropping tables. It returns the statement that ends that.
+	freeze(ctx context.Context, freezer *Server) (unfreeze string, err error)
+	// notePosition is called as soon as the reader has its snapshot. The returned function may take some seconds.
+	notePosition(ctx context.Context, freezer, reader *Server) (positionFunc, error)
+	// writeObjects writes the accounts, routines and events: to w if they must precede the tables, and else to a.last.
+	writeObjects(ctx context.Context, a *attempt, catalog *Server, w io.Writer) error
 	// rowsPreamble returns the statement that prepares a session for the rows of a dump.
 	rowsPreamble() string
 	// loader returns the client program that loads a dump, with its arguments.
@@ -21,6 +28,9 @@ type dialect interface {
 	// loaded accounts into force, and restores those logins as needed.
 	readLogins(ctx context.Context, c *Cloner) (restore func(context.Context) error, err error)
 }
+
+// A positionFunc returns the position of a snapshot.
+type positionFunc func(context.Context) (gtid.List, error)
 
 type (
 	mariaDB struct{}

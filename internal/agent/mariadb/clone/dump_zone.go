@@ -26,7 +26,7 @@ func (s *Server) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row
 	case zone == "" && exact:
 		return errors.New("its STORED columns were computed in several time zones, and a copy would change them: make them VIRTUAL, or see verify_skip")
 	case zone == "", zone == utc:
-		return s.writeTable(ctx, w, table, exact)
+		return s.writeRows(ctx, w, table, exact)
 	}
 
 	enter := func(zone string) error {
@@ -36,7 +36,7 @@ func (s *Server) writeInZone(ctx context.Context, w io.Writer, table sqlconn.Row
 
 	// Both the dump and this session return to UTC, also after an error.
 	enterErr := enter(zone)
-	writeErr := s.writeTable(ctx, w, table, exact)
+	writeErr := s.writeRows(ctx, w, table, exact)
 	leaveErr := enter(utc)
 
 	return cmp.Or(enterErr, writeErr, leaveErr)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/net/gtid"
@@ -16,8 +15,6 @@ type Image struct {
 	lacksXA  bool // an XA transaction may have been prepared, whose rows are before the position but not in the dump
 	manifest compare.Manifest
 	exact    bool // the dump fails if a load would not give the same data
-
-	lockedRows spool // while the dump runs
 }
 
 // A Copy is a dump of the primary in a temporary file.
@@ -40,10 +37,7 @@ func (c *Copy) Close() { c.spool.close() }
 
 // Fetch dumps all data of the primary into an empty copy. It fails if a load would not give the same data.
 func (c *Cloner) Fetch(ctx context.Context, primary *Server, into *Copy) error {
-	return into.spool.fill(func(w io.Writer) error {
-		// A dump finds prepared XA transactions before it writes, so the next attempt can use the same writer.
-		return awaitXA(ctx, func() error { return c.dump(ctx, primary, &into.Image, w) })
-	})
+	return awaitXA(ctx, func() error { return c.dump(ctx, primary, &into.Image, into.spool) })
 }
 
 // Install replaces all data of the local server with the copy, and verifies the result. The argument upgrade comes
@@ -78,7 +72,7 @@ func (c *Cloner) verify(ctx context.Context, m *compare.Manifest) error {
 		}
 
 		if len(found) > 0 {
-			c.Notify("If a table or an account was changed during the copy, try again. To accept a difference, add verify_skip %q to drover.conf.",
+			c.Notify("To accept a difference, add verify_skip %q to drover.conf.",
 				found[0].Path())
 			return errors.New("the copy differs: " + compare.Summarize(found, len(found)))
 		}

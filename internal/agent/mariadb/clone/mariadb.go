@@ -6,16 +6,17 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"slices"
 
+	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// dumpOptions keep mariadb-dump from blocking writers.
+// dumpOptions make mariadb-dump copy the database mysql without blocking writers.
 var dumpOptions = []string{
 	"--single-transaction", "--hex-blob", "--max-allowed-packet=1G",
 	"--default-character-set=utf8mb4", "--ignore-table=mysql.gtid_slave_pos",
+	"--databases", "mysql", "--events",
 }
 
 func (mariaDB) checkCopy(s, p *Server) (upgrade bool, err error) {
@@ -44,68 +45,37 @@ func (mariaDB) loader() []string {
 	return []string{"mariadb", loadSettings + ", enforce_storage_engine=NULL"}
 }
 
-// dump writes accounts, definitions, rows, and last the triggers.
-func (mariaDB) dump(ctx context.Context, c *Cloner, s *Server, image *Image, w io.Writer) error {
-	// MariaDB lists a stray folder of its data directory, such as lost+found, as a database.
-	ignoreStrays, err := s.Column(ctx, "flag",
-		"SELECT CONCAT('--ignore-database=', schema_name) flag FROM information_schema.schemata WHERE schema_name LIKE '#mysql50#%'")
+func (mariaDB) freeze(ctx context.Context, freezer *Server) (unfreeze string, err error) {
+	// This stage lets InnoDB's writes go on. But only one session can have a stage, and a backup keeps its own for hours.
+	err = freezer.Exec(ctx, "SET STATEMENT lock_wait_timeout=0 FOR BACKUP STAGE START")
+	if sqlconn.IsError(err, sqlconn.CodeLockWait) {
+		return "UNLOCK TABLES", freezer.Exec(ctx, "FLUSH TABLES WITH READ LOCK")
+	}
 	if err != nil {
-		return err
+		return "", err
 	}
 
-	definitions := append(ignoreStrays, "--all-databases", "--ignore-database=mysql", "--no-data")
-	runDump := func(w io.Writer, options ...string) error {
-		return s.RunClient(ctx, nil, w, "mariadb-dump", slices.Concat(dumpOptions, options)...)
-	}
-
-	err = s.withSession(ctx, func(reader *Server) error {
-		tables, err := c.snapshot(ctx, s, reader, image, func() (err error) {
-			image.Position, err = reader.snapshotPosition(ctx)
-			return err
-		})
-		if err != nil {
-			return err
-		}
-
-		if err := reader.writeDefiners(ctx, w, "IDENTIFIED VIA unix_socket"); err != nil {
-			return err
-		}
-
-		// The tables of the database mysql hold the accounts, and the routines and events too.
-		if err := runDump(w, "--databases", "mysql", "--events"); err != nil {
-			return err
-		}
-
-		err = s.dumpTables(ctx, w, func(w io.Writer) error {
-			return runDump(w, append(definitions, "--skip-triggers")...)
-		})
-		if err != nil {
-			return err
-		}
-
-		if err := image.lockedRows.copyTo(w); err != nil {
-			return err
-		}
-		return reader.writeRows(ctx, w, tables, image)
-	})
-	if err != nil {
-		return err
-	}
-
-	// The triggers come last, or loading the rows would fire them.
-	return runDump(w, append(definitions, "--no-create-info", "--no-create-db")...)
+	return "BACKUP STAGE END", freezer.Exec(ctx, "BACKUP STAGE BLOCK_DDL")
 }
 
-// snapshotPosition returns the GTID position of the session's snapshot. MariaDB passes it through
+// writeObjects copies the tables of the database mysql, which hold the accounts, and the routines and events too.
+func (mariaDB) writeObjects(ctx context.Context, _ *attempt, catalog *Server, w io.Writer) error {
+	if err := catalog.writeDefiners(ctx, w, "IDENTIFIED VIA unix_socket"); err != nil {
+		return err
+	}
+	return catalog.RunClient(ctx, nil, w, "mariadb-dump", dumpOptions...)
+}
+
+// notePosition reads the snapshot's place in the binary log. MariaDB passes it through
 // variables that all sessions share, so another session that reads any status, as a role check
 // does, can replace it with a later one. A clone would then lack the transactions in between. So an
 // answer counts only after it has come several times in a row.
-func (s *Server) snapshotPosition(ctx context.Context) (gtid.List, error) {
+func (mariaDB) notePosition(ctx context.Context, _, reader *Server) (positionFunc, error) {
 	const repeats, attempts = 8, 1000
 	var last sqlconn.Row
 	same := 0
 	for range attempts {
-		at, err := s.Variables(ctx, "SHOW STATUS LIKE 'Binlog_snapshot%'")
+		at, err := reader.Variables(ctx, "SHOW STATUS LIKE 'Binlog_snapshot%'")
 		if err != nil {
 			return nil, err
 		}
@@ -117,9 +87,23 @@ func (s *Server) snapshotPosition(ctx context.Context) (gtid.List, error) {
 
 		same++
 		if same == repeats {
-			return s.PositionAt(ctx, at["Binlog_snapshot_file"], at.Uint("Binlog_snapshot_position"))
+			file := at["Binlog_snapshot_file"]
+			offset := at.Uint("Binlog_snapshot_position")
+			position := func(ctx context.Context) (gtid.List, error) { return reader.PositionAt(ctx, file, offset) }
+
+			return position, reader.checkOffset(ctx, file, offset)
 		}
 	}
 
 	return nil, errors.New("the position of the snapshot keeps changing: try again")
+}
+
+// checkOffset fails if a snapshot's offset is past the end of the log, which may grow that far before the position is read.
+// If a commit waits for a replica across a rotation, MariaDB reports the new log's name with the old log's offset.
+func (s *Server) checkOffset(ctx context.Context, file string, offset uint64) error {
+	end, err := s.One(ctx, "SHOW MASTER STATUS")
+	if end["File"] == file && end.Uint("Position") < offset {
+		return fmt.Errorf("%s has %w at byte %d", file, session.ErrNoPosition, offset)
+	}
+	return err
 }

@@ -1,17 +1,13 @@
 package clone
 
 import (
-	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
+	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
-	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // A clone of MySQL is a dump, as that of MariaDB. CLONE INSTANCE would drop the old data before the
@@ -23,7 +19,7 @@ func (mySQL) checkCopy(s, p *Server) (bool, error) {
 		return false, fmt.Errorf("MySQL %s can't load a copy of %s, which runs %s: bring both to the same series first",
 			ours, p.ServerName, theirs)
 	}
-	return false, needPrograms("install MySQL's client programs", "mysql", "mysqldump")
+	return false, needPrograms("install MySQL's client programs", "mysql")
 }
 
 func (mySQL) rowsPreamble() string {
@@ -42,108 +38,29 @@ var systemTables = []string{
 	"time_zone", "time_zone_name", "time_zone_transition", "time_zone_transition_type", "time_zone_leap_second",
 }
 
-// dump writes definitions, rows, accounts, and last the triggers and events.
-func (mySQL) dump(ctx context.Context, c *Cloner, s *Server, image *Image, w io.Writer) error {
-	if err := s.checkKeysShown(ctx); err != nil {
+func (mySQL) writeObjects(ctx context.Context, a *attempt, catalog *Server, w io.Writer) error {
+	// The definers and the routines come first, because views may need both.
+	if err := catalog.writeDefiners(ctx, w, "IDENTIFIED BY RANDOM PASSWORD"); err != nil {
 		return err
 	}
 
-	var databases []string
-	err := s.withSession(ctx, func(reader *Server) (err error) {
-		var tables []sqlconn.Row
-		tables, databases, err = c.frozenSnapshot(ctx, s, reader, image)
-		if err != nil {
-			return err
-		}
-
-		// The definers and the routines come first, because views may need both.
-		if err := reader.writeDefiners(ctx, w, "IDENTIFIED BY RANDOM PASSWORD"); err != nil {
-			return err
-		}
-		if err := reader.writeRoutines(ctx, w); err != nil {
-			return err
-		}
-
-		err = s.dumpTables(ctx, w, func(w io.Writer) error { return s.mysqldump(ctx, w, databases, "--skip-triggers") })
-		if err != nil {
-			return err
-		}
-
-		if err := image.lockedRows.copyTo(w); err != nil {
-			return err
-		}
-		if err := reader.writeRows(ctx, w, tables, image); err != nil {
-			return err
-		}
-
-		return reader.writeSystemTables(ctx, w)
-	})
+	err := a.writeListed(ctx, catalog, w, `SELECT routine_type kind, routine_schema db, routine_name name
+		FROM information_schema.routines WHERE routine_schema `+session.UserSchemas)
 	if err != nil {
 		return err
 	}
 
-	// The triggers come last, or loading the rows would fire them.
-	var triggers bytes.Buffer
-	if err := s.mysqldump(ctx, &triggers, databases, "--no-create-info", "--no-create-db", "--events"); err != nil {
+	if err := a.reader.writeSystemTables(ctx, &a.last); err != nil {
 		return err
 	}
 
-	_, err = w.Write(endOfBody.ReplaceAll(triggers.Bytes(), []byte("\n$1")))
-	return err
+	return a.writeListed(ctx, catalog, &a.last, `SELECT 'EVENT' kind, event_schema db, event_name name
+		FROM information_schema.events WHERE event_schema `+session.UserSchemas)
 }
 
-// frozenSnapshot is snapshot for MySQL. It blocks all commits until it has read the position and the databases.
-func (c *Cloner) frozenSnapshot(
-	ctx context.Context, s, reader *Server, image *Image,
-) (tables []sqlconn.Row, databases []string, err error) {
-	err = s.withSession(ctx, func(freezer *Server) (err error) {
-		if err := freezer.freeze(ctx); err != nil {
-			return err
-		}
-
-		tables, err = c.snapshot(ctx, s, reader, image, func() (err error) {
-			image.Position, err = freezer.ExecutedGTIDs(ctx)
-			if err == nil {
-				databases, err = freezer.Databases(ctx)
-			}
-
-			unlockErr := freezer.Do(ctx, "let commits go on", "UNLOCK TABLES")
-			return errors.Join(err, unlockErr)
-		})
-		return err
-	})
-
-	return tables, databases, err
-}
-
-// writeRoutines writes the stored procedures and functions of a MySQL server.
-func (s *Server) writeRoutines(ctx context.Context, w io.Writer) error {
-	// With --routines, mysqldump fails on a database whose name has a quote or a backslash, even without any routine.
-	databases, err := s.Column(ctx, "name",
-		"SELECT DISTINCT routine_schema name FROM information_schema.routines WHERE routine_schema "+session.UserSchemas)
-	if err != nil {
-		return err
-	}
-
-	return s.mysqldump(ctx, w, databases, "--skip-triggers", "--no-create-info", "--routines")
-}
-
-// mysqldump writes the definitions that the options select from the databases.
-func (s *Server) mysqldump(ctx context.Context, w io.Writer, databases []string, options ...string) error {
-	if len(databases) == 0 {
-		return nil
-	}
-
-	common := []string{
-		"--no-data", "--skip-lock-tables", "--no-tablespaces", "--set-gtid-purged=OFF", "--column-statistics=0",
-		"--default-character-set=utf8mb4", "--databases", "--",
-	}
-	return s.RunClient(ctx, nil, w, "mysqldump", slices.Concat(options, common, databases)...)
-}
-
-// checkKeysShown returns an error if s hides the primary keys that it has generated. A dump would
+// checkDump returns an error if s hides the primary keys that it has generated. A dump would
 // then lack those columns.
-func (s *Server) checkKeysShown(ctx context.Context) error {
+func (mySQL) checkDump(ctx context.Context, s *Server) error {
 	const name = "show_gipk_in_create_table_and_information_schema"
 	v, err := s.Variables(ctx, "SHOW GLOBAL VARIABLES LIKE '"+name+"'")
 	if v[name] == "OFF" {
@@ -154,35 +71,29 @@ func (s *Server) checkKeysShown(ctx context.Context) error {
 	return err
 }
 
-// endOfBody matches the end of a trigger or event. MySQL can't load what mysqldump makes of a body
-// that ends with a comment, or that was stored with its semicolon, as happens when a client sends
-// several statements at once.
-var endOfBody = lazy.Compile(`(?m);?\s*(\*/ ?;;)$`)
-
-// freeze blocks all commits until UNLOCK TABLES, because MySQL does not report the position of a
-// snapshot. It first waits for long statements to end: all other statements would queue behind the
-// lock while it waits for them.
-func (s *Server) freeze(ctx context.Context) error {
-	err := session.Poll(ctx, session.StatementTimeout, func() (bool, error) {
-		r, err := s.One(ctx, `SELECT COUNT(*) n FROM information_schema.processlist
-			WHERE command IN ('Query', 'Execute') AND time > 1 AND info IS NOT NULL AND state<>'User lock'`)
-		if err != nil || r["n"] != "0" {
-			return false, err
-		}
-
-		err = s.Exec(ctx, "SET lock_wait_timeout=1; FLUSH TABLES WITH READ LOCK")
-		if sqlconn.IsError(err, sqlconn.CodeLockWait) {
-			time.Sleep(time.Second) // for the statements that have queued
-			return false, nil
-		}
-
-		return true, err
-	})
-	if errors.Is(err, session.ErrTooSlow) {
-		return fmt.Errorf("%s: a long statement, LOCK TABLES or a waiting commit is in the way (see SHOW PROCESSLIST)", s.ServerName)
+// freeze also blocks all commits until notePosition, because MySQL does not report the position of a snapshot.
+func (mySQL) freeze(ctx context.Context, freezer *Server) (unfreeze string, err error) {
+	// The lock waits for long statements, and all other statements would queue behind it.
+	long, err := freezer.One(ctx, `SELECT COUNT(*) n FROM information_schema.processlist
+		WHERE command IN ('Query', 'Execute') AND time > 1 AND info IS NOT NULL AND state<>'User lock'`)
+	if err != nil {
+		return "", err
+	}
+	if long["n"] != "0" {
+		return "", errBusy
 	}
 
-	return err
+	return "UNLOCK INSTANCE", freezer.Exec(ctx, "FLUSH TABLES WITH READ LOCK; LOCK INSTANCE FOR BACKUP")
+}
+
+func (mySQL) notePosition(ctx context.Context, freezer, _ *Server) (positionFunc, error) {
+	executed, err := freezer.ExecutedGTIDs(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	position := func(context.Context) (gtid.List, error) { return executed, nil }
+	return position, freezer.Do(ctx, "let commits go on", "UNLOCK TABLES")
 }
 
 // writeSystemTables writes the accounts as one transaction, so that an interrupted load locks nobody out.
@@ -197,7 +108,7 @@ func (s *Server) writeSystemTables(ctx context.Context, w io.Writer) error {
 			return err
 		}
 
-		if err := s.writeTable(ctx, w, table, true); err != nil {
+		if err := s.writeRows(ctx, w, table, true); err != nil {
 			return fmt.Errorf("copy the table mysql.%s: %w", name, err)
 		}
 	}

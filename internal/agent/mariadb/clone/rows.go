@@ -6,8 +6,6 @@ import (
 	"io"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
-	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -17,44 +15,8 @@ import (
 // values exceed this many bytes.
 const insertSize = 512 << 10
 
-// tables returns the user tables in two lists: those that a consistent snapshot covers (InnoDB
-// tables and sequences), and all others. It skips engines that keep their rows in other tables,
-// such as FEDERATED.
-func (s *Server) tables(ctx context.Context) (covered, others []sqlconn.Row, err error) {
-	err = s.Each(ctx, func(r sqlconn.Row) {
-		if r["engine"] == "InnoDB" || r["type"] == "SEQUENCE" {
-			covered = append(covered, r)
-		} else {
-			others = append(others, r)
-		}
-	}, `SELECT table_schema db, table_name name, table_type type, engine engine FROM information_schema.tables
-		WHERE `+compare.HasRows+` AND table_schema `+session.UserSchemas+`
-		ORDER BY BINARY table_schema, BINARY table_name`)
-
-	return covered, others, err
-}
-
-func tableName(table sqlconn.Row) string { return sqlconn.QuoteName(table["db"], table["name"]) }
-
-// writeRows writes the rows of tables as SQL, and adds their checksums to the image.
-func (s *Server) writeRows(ctx context.Context, w io.Writer, tables []sqlconn.Row, image *Image) error {
-	if _, err := io.WriteString(w, s.dialect().rowsPreamble()); err != nil {
-		return err
-	}
-
-	for _, t := range tables {
-		exact := image.exact && !image.manifest.Skip(compare.Object{Database: t["db"], Name: t["name"]})
-		err := image.manifest.ReadRows(ctx, s, t["db"], t["name"], func() error { return s.writeInZone(ctx, w, t, exact) })
-		if err != nil {
-			return fmt.Errorf("copy the table %q: %w", t["db"]+"."+t["name"], err)
-		}
-	}
-
-	return nil
-}
-
-// writeTable writes the rows of a table as INSERT statements. With exact, it refuses rows that no server could load.
-func (s *Server) writeTable(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
+// writeRows writes the rows of a table as INSERT statements. With exact, it refuses rows that no server could load.
+func (s *Server) writeRows(ctx context.Context, w io.Writer, table sqlconn.Row, exact bool) error {
 	columns, err := s.columns(ctx, table, exact)
 	if err != nil {
 		return err

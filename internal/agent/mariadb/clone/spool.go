@@ -30,8 +30,13 @@ func newSpool(folder string) (spool, error) {
 	return spool{f}, nil
 }
 
-// fill calls the given function with a writer, and stores its output, compressed, in the spool's temporary file.
+// fill calls the given function with a writer, and stores its output, compressed, in place of the spool's content.
 func (s spool) fill(write func(io.Writer) error) error {
+	_, err := s.file.Seek(0, io.SeekStart)
+	if err := errors.Join(err, s.file.Truncate(0)); err != nil {
+		return err
+	}
+
 	w, err := zstd.NewWriter(s.file, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 	if err != nil {
 		return err
@@ -45,13 +50,13 @@ func (s spool) fill(write func(io.Writer) error) error {
 	return w.Close()
 }
 
-// writeCompressed stores the output of write in a new file, in the format of a spool.
-func writeCompressed(path string, write func(io.Writer) error) error {
+// writeCompressed creates a file, and lets fill use it as a spool.
+func writeCompressed(path string, fill func(spool) error) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
-	return errors.Join(spool{f}.fill(write), f.Sync(), f.Close())
+	return errors.Join(fill(spool{f}), f.Sync(), f.Close())
 }
 
 // copyTo decompresses the SQL in the spool's temporary file, and writes it to w.

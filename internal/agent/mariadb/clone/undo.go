@@ -34,8 +34,8 @@ func (c *Cloner) SaveOld(ctx context.Context, rescued *OldData) *OldData {
 	}
 
 	var old OldData
-	err := writeCompressed(c.journal().oldDataFile(), func(w io.Writer) error {
-		return c.dump(ctx, c.Local, &old.Image, w)
+	err := writeCompressed(c.journal().oldDataFile(), func(file spool) error {
+		return c.dump(ctx, c.Local, &old.Image, file)
 	})
 	if err != nil {
 		if ctx.Err() == nil {

@@ -21,19 +21,41 @@ type reader func(context.Context, Session) (catalog, error)
 // name identify an object, and the other columns describe it. They leave out what replication does
 // not keep equal, such as the status of an event.
 func (sc *Scope) readers() []reader {
+	const afterViews = 2
+	return slices.Insert(sc.objectReaders(), afterViews, sc.triggers("trigger_schema "+sc.Schemas))
+}
+
+func (sc *Scope) triggers(where string) reader {
+	return sc.list(`SELECT 'trigger' kind, trigger_schema db, trigger_name name, event_manipulation, event_object_table, action_order, action_timing,
+		action_statement body, definer, sql_mode FROM information_schema.triggers WHERE ` + where)
+}
+
+// objectReaders returns the readers for the objects that belong to no table.
+func (sc *Scope) objectReaders() []reader {
 	soon := sc.Start.Add(48 * time.Hour).Format(time.DateOnly)
 	return []reader{
 		sc.list(`SELECT 'database' kind, schema_name name, default_collation_name FROM information_schema.schemata WHERE schema_name ` + sc.Schemas),
 		sc.list(`SELECT 'view' kind, table_schema db, table_name name, check_option, definer, security_type
 			FROM information_schema.views WHERE table_schema ` + sc.Schemas),
-		sc.list(`SELECT 'trigger' kind, trigger_schema db, trigger_name name, event_manipulation, event_object_table, action_order, action_timing,
-			action_statement body, definer, sql_mode FROM information_schema.triggers WHERE trigger_schema ` + sc.Schemas),
 		sc.list(`SELECT 'event' kind, event_schema db, event_name name, event_definition body, definer, sql_mode, time_zone, execute_at,
 			interval_value, interval_field, starts, ends, on_completion FROM information_schema.events
 			WHERE (on_completion='PRESERVE' OR IFNULL(COALESCE(execute_at, ends) > '` + soon + `', 1)) AND event_schema ` + sc.Schemas),
 		sc.list(sc.routines()...),
 		sc.list(sc.accounts()...),
 	}
+}
+
+// readAll adds what the readers return to a catalog.
+func readAll(ctx context.Context, s Session, into catalog, readers ...reader) error {
+	for _, read := range readers {
+		part, err := read(ctx, s)
+		if err != nil {
+			return fmt.Errorf("read the definitions: %w", err)
+		}
+		maps.Copy(into, part)
+	}
+
+	return nil
 }
 
 func (sc *Scope) routines() []string {

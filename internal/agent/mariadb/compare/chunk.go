@@ -21,6 +21,8 @@ type chunk struct {
 	*rowSet
 	key   *key
 	where string
+
+	blocked time.Duration // how long a lock has kept the writers waiting before the query
 }
 
 // query returns a SELECT of the chunk that ends with its condition.
@@ -33,7 +35,9 @@ func (c chunk) query(columns string) string {
 	}
 
 	// Writes wait for the whole query.
-	return "/*M! SET STATEMENT max_statement_time=2 FOR */ SELECT /*+ MAX_EXECUTION_TIME(2000) */ " + columns + c.from() + " WHERE " + c.where
+	limit := max(blockLimit-c.blocked, minReadTime)
+	return fmt.Sprintf("/*M! SET STATEMENT max_statement_time=%.3f FOR */ SELECT /*+ MAX_EXECUTION_TIME(%d) */ %s%s WHERE %s",
+		limit.Seconds(), limit.Milliseconds(), columns, c.from(), c.where)
 }
 
 func (c chunk) checksum(ctx context.Context, s Session) (checksum, error) {
@@ -54,7 +58,7 @@ func (c chunk) split(ctx context.Context, s Session, n int) (head chunk, rest *c
 	}
 
 	last := rows[0]["id"]
-	rest = (&chunk{c.rowSet, c.key, c.key.beyond(">", last)})
+	rest = &chunk{rowSet: c.rowSet, key: c.key, where: c.key.beyond(">", last)}
 	if rest.where == c.where { // the index and the collation disagree
 		return c, nil, err
 	}
@@ -81,7 +85,7 @@ func (l *Live) compareRows(ctx context.Context, t table, replicas []*Replica) er
 
 		rs.period = nil // a cascade gives each server times of its own
 
-		for rest, size := (&chunk{&rs, k, "TRUE"}), firstChunk; rest != nil && len(pending(replicas, t.Object)) > 0; {
+		for rest, size := (&chunk{rowSet: &rs, key: k, where: "TRUE"}), firstChunk; rest != nil && len(pending(replicas, t.Object)) > 0; {
 			var c chunk
 			if c, rest, err = rest.split(ctx, l.Primary, size); err != nil {
 				return err

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/giveway"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -23,6 +24,9 @@ type Live struct {
 	Progress        func(done, total int64)                                // of the tables
 
 	Tables, Rows int64 // that Run has read on the primary
+
+	// Current is the table that Run is comparing. A session may give way on it, with a *giveway.ConflictError.
+	Current giveway.Table
 
 	held time.Duration // the last lock
 }
@@ -70,6 +74,8 @@ func (l *Live) Run(ctx context.Context) error {
 
 	for i, o := range sorted(all) {
 		l.Progress(int64(i), int64(len(all)))
+		l.Current = giveway.Table{Database: o.Database, Name: o.Name}
+
 		if err := l.retryTable(ctx, all[o]); err != nil {
 			return err
 		}
@@ -189,7 +195,8 @@ func intersect[K comparable, V any](suspects, found map[K]V) {
 
 // ofObject reports whether err concerns one object, so that the comparison can go on with the next.
 func ofObject(err error) bool {
-	return sqlconn.IsServerError(err) || errors.Is(err, errChanging) || errors.Is(err, errBusy)
+	_, gaveWay := errors.AsType[*giveway.ConflictError](err)
+	return gaveWay || sqlconn.IsServerError(err) || errors.Is(err, errChanging) || errors.Is(err, errBusy)
 }
 
 const tooLarge = "has no usable key, and reading it at once would block writes: add a primary key, or convert it to InnoDB"

@@ -41,7 +41,7 @@ func TestChunks(t *testing.T) {
 			must.NoError(t, err)
 
 			var counts string
-			for rest := (&chunk{&sets[0], k, "TRUE"}); rest != nil; {
+			for rest := (&chunk{rowSet: &sets[0], key: k, where: "TRUE"}); rest != nil; {
 				var head chunk
 				head, rest, err = rest.split(ctx, s, 1)
 				must.NoError(t, err)
@@ -81,9 +81,10 @@ func TestWritesRaiseNoAlarm(t *testing.T) {
 			reset(t, twoRows+"; ALTER TABLE t "+c.alter)
 			l, r := newLive(t)
 			locks := 0
-			r.CatchUp = func(ctx context.Context, limit time.Duration) error {
+			isLocked := trackLock(l)
+			r.CatchUp = func(ctx context.Context, _ time.Duration) error {
 				var hurry string
-				if limit == holdLimit {
+				if isLocked() {
 					hurry = "SET lock_wait_timeout=0, innodb_lock_wait_timeout=0 /*M! , max_statement_time=0.05 */;"
 				}
 
@@ -179,8 +180,9 @@ func TestLagUnderLock(t *testing.T) {
 		lag := ErrLagging
 		l.Wait = wait
 
-		r.CatchUp = func(_ context.Context, limit time.Duration) (err error) {
-			if limit == holdLimit {
+		isLocked := trackLock(l)
+		r.CatchUp = func(context.Context, time.Duration) (err error) {
+			if isLocked() {
 				err, lag = lag, nil
 			}
 			return err

@@ -142,3 +142,14 @@ func want(t *testing.T, l *Live, text string) {
 		t.Errorf("verify: got %s\nwant %s", got, text)
 	}
 }
+
+// trackLock returns a function that reports whether the comparison has a lock on the primary.
+func trackLock(l *Live) func() bool {
+	var last string
+	l.Locker.(*session).before = func(statement string) error {
+		last = statement
+		return nil
+	}
+
+	return func() bool { return strings.Contains(last, " LOCK ") }
+}

@@ -2,15 +2,19 @@ package compare
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
+
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A Manifest describes the data of a server at one moment, so that a copy can be checked later.
 type Manifest struct {
 	Scope
 	catalog catalog
+	objects catalog // what ReadObjects has found, with the texts of the views
 	listed  map[Object]table
 	sums    map[Object][]setSum
 }
@@ -37,15 +41,52 @@ func (m *Manifest) ReadDefinitions(ctx context.Context, s Session) (err error) {
 		maps.Copy(m.catalog, part)
 	}
 
-	for _, read := range m.readers() {
-		part, err := read(ctx, s)
-		if err != nil {
-			return fmt.Errorf("read the definitions: %w", err)
-		}
-		maps.Copy(m.catalog, part)
+	return readAll(ctx, s, m.catalog, m.readers()...)
+}
+
+// ReadObjects begins the manifest of a server whose tables change. It leaves the tables and triggers to ReadTable.
+func (m *Manifest) ReadObjects(ctx context.Context, s Session) error {
+	*m = Manifest{Scope: m.Scope, catalog: catalog{}, listed: map[Object]table{}, sums: map[Object][]setSum{}}
+	if err := readAll(ctx, s, m.catalog, m.objectReaders()...); err != nil {
+		return err
 	}
 
+	views, err := m.viewTexts()(ctx, s)
+	m.objects = maps.Clone(m.catalog)
+	for o, text := range views {
+		m.objects[o] += text
+	}
+
+	return err
+}
+
+// ErrChanged follows the name of an object in the error of CheckObjects.
+var ErrChanged = errors.New("was changed meanwhile")
+
+// CheckObjects returns an error that wraps ErrChanged unless the objects are still as ReadObjects has found them.
+func (m *Manifest) CheckObjects(ctx context.Context, s Session) error {
+	current := Manifest{Scope: m.Scope}
+	if err := current.ReadObjects(ctx, s); err != nil {
+		return err
+	}
+
+	if changed := sorted(mismatches(m.objects, current.objects)); len(changed) > 0 {
+		return fmt.Errorf("the %s %w", changed[0], ErrChanged)
+	}
 	return nil
+}
+
+// ReadTable adds the definition and the triggers of a table, which is given by its TableColumns.
+func (m *Manifest) ReadTable(ctx context.Context, s Session, columns sqlconn.Row) error {
+	t := tableOf(columns)
+	triggers := m.triggers("event_object_schema=" + sqlconn.QuoteString(t.Database) +
+		" AND event_object_table=" + sqlconn.QuoteString(t.Name))
+	if m.Skip(t.Object) {
+		return readAll(ctx, s, m.catalog, triggers)
+	}
+
+	m.listed[t.Object] = t
+	return readAll(ctx, s, m.catalog, triggers, t.definition)
 }
 
 // ReadRows adds the checksums of a table, and calls dump. s must have a snapshot or a lock of the

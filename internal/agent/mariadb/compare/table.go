@@ -10,9 +10,12 @@ import (
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// HasRows is the condition on information_schema.tables that leaves out views, and engines whose
+// hasRows is the condition on information_schema.tables that leaves out views, and engines whose
 // rows are in other tables.
-const HasRows = `table_type<>'VIEW' AND IFNULL(engine, '') NOT IN ('MRG_MyISAM', 'FEDERATED', 'CONNECT', 'SPIDER', 'OQGRAPH', 'SPHINX')`
+const hasRows = `table_type<>'VIEW' AND IFNULL(engine, '') NOT IN ('MRG_MyISAM', 'FEDERATED', 'CONNECT', 'SPIDER', 'OQGRAPH', 'SPHINX')`
+
+// TableColumns are the columns of information_schema.tables that describe a table.
+const TableColumns = "table_schema db, table_name name, table_type type, engine engine, " + hasRows + " filled"
 
 type table struct {
 	Object
@@ -20,13 +23,16 @@ type table struct {
 	hasRows      bool
 }
 
+func tableOf(r sqlconn.Row) table {
+	return table{Object{KindTable, r["db"], r["name"]}, r["type"], r["engine"], r["filled"] == "1"}
+}
+
 func (sc *Scope) tables(ctx context.Context, s Session) (map[Object]table, error) {
-	rows, err := s.Query(ctx, `SELECT table_schema db, table_name name, table_type type, engine engine, `+HasRows+` filled
-		FROM information_schema.tables WHERE table_type<>'VIEW' AND table_schema `+sc.Schemas)
+	rows, err := s.Query(ctx, "SELECT "+TableColumns+" FROM information_schema.tables WHERE table_type<>'VIEW' AND table_schema "+sc.Schemas)
 	all := map[Object]table{}
 	for _, r := range rows {
-		if o := (Object{KindTable, r["db"], r["name"]}); !sc.Skip(o) {
-			all[o] = table{o, r["type"], r["engine"], r["filled"] == "1"}
+		if t := tableOf(r); !sc.Skip(t.Object) {
+			all[t.Object] = t
 		}
 	}
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/giveway"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
@@ -17,6 +18,17 @@ const CloningMark = "drover_cloning"
 // UserSchemas is an SQL condition, without its left side, that selects the names of the site's databases. MariaDB
 // lists a stray folder of its data directory, such as lost+found, with the prefix #mysql50#.
 const UserSchemas = "NOT RLIKE '^(mysql|information_schema|performance_schema|sys|#mysql50#.*|" + CloningMark + ")$'"
+
+// ConnectionID returns the number by which KILL names the session.
+func (s *Session) ConnectionID(ctx context.Context) (uint64, error) {
+	r, err := s.One(ctx, "SELECT CONNECTION_ID() id")
+	return r.Uint("id"), err
+}
+
+// Guard returns a guard that watches the server through this session.
+func (s *Session) Guard() giveway.Guard {
+	return func(ctx context.Context, query string) ([]sqlconn.Row, error) { return s.Query(ctx, query) }
+}
 
 // Databases returns the names of the site's databases.
 func (s *Session) Databases(ctx context.Context) ([]string, error) {
