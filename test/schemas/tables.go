@@ -74,9 +74,6 @@ func (g *Generator) table() bool {
 	if engine != "InnoDB" && strings.Contains(quote(g.Databases[len(g.Databases)-1])+"."+name, "``") { // mariadb-backup and MySQL's clone fail on it
 		return false
 	}
-	if strings.Contains(features[1], "OVERLAPS") && strings.Contains(features[2], "SYSTEM_TIME") { // MariaDB 11.8 reports false duplicates
-		return false
-	}
 
 	var names, definitions []string
 	var values [][]string

@@ -119,7 +119,9 @@ func (c *Conn) greet(ctx context.Context) error {
 
 	c.dialect = dialectOf(c.version)
 	c.sql = c.dialect.phrases()
-	return c.exec(ctx, c.sql.session)
+
+	// At a lower level, MariaDB 11.8 reports false duplicates of a key WITHOUT OVERLAPS in a partitioned table.
+	return c.exec(ctx, c.sql.session, "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ")
 }
 
 // Close ends the session.

@@ -35,9 +35,12 @@ func (mariaDB) checkCopy(s, p *Server) (upgrade bool, err error) {
 	return upgrade, needPrograms("install mariadb-client and mariadb-server", programs...)
 }
 
+// rowsPreamble sets the isolation level too. At a lower level, MariaDB 11.8 reports false duplicates of a key WITHOUT
+// OVERLAPS in a partitioned table.
 func (mariaDB) rowsPreamble() string {
 	return `SET NAMES utf8mb4, time_zone='+00:00', sql_mode='NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', autocommit=1, foreign_key_checks=0,
 	check_constraint_checks=0, system_versioning_insert_history=1, max_statement_time=0;
+SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ;
 SET @current_end=` + currentEnd + ";\n"
 }
 
