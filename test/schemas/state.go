@@ -177,6 +177,11 @@ func expressions(name, dataType, byDefault string) []string {
 	if strings.HasPrefix(dataType, "enum") || strings.HasPrefix(dataType, "set") {
 		all = append(all, name+"+0")
 	}
+	if dataType == "json" { // the paths of the generator's documents
+		for _, path := range []string{"$[0]", "$[1]", "$.d", "$.n", "$.all[0].t", "$.all[1]", "$.all[2]"} {
+			all = append(all, "JSON_TYPE(JSON_EXTRACT("+name+", '"+path+"'))")
+		}
+	}
 	if byDefault != "<null>" && byDefault != "NULL" && !strings.Contains(byDefault, "(") {
 		all = append(all, "DEFAULT("+name+")")
 	}

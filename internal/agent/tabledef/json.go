@@ -1,50 +1,94 @@
 package tabledef
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
-	"math"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// inexactNumber matches a number that MySQL's JSON parser may change: it drops the zeros of a
-// DECIMAL such as 1.50, and can miss the last digit of a long double. Its SQL parser is exact.
-var inexactNumber = lazy.Compile(`(^|[ \[])-?([\d.]{16,}|[\d.]+e[-+]?\d+|\d+\.\d+0)($|[,\]}])`)
+// MySQL's JSON can hold dates, times and DECIMALs. Its text shows them as plain strings and numbers.
 
-// JSON returns the SQL for a value of MySQL's type JSON, or "" if its text will do.
-func JSON(text string) string {
-	if inexactNumber.MatchString(text) {
-		var document any
-		d := json.NewDecoder(strings.NewReader(text))
-		d.UseNumber()
-		if d.Decode(&document) == nil {
-			return fmt.Sprintf("JSON_EXTRACT(%s, '$[0]')", buildJSON([]any{document}))
+// JSONTypes returns the SQL that finds such values in a column of MySQL's type JSON. Its result is NULL, or an object with
+// their types by position: first count the members of all objects, and then the elements of all arrays.
+func JSONTypes(column string) string {
+	// The search is slow, so most documents skip it. A DECIMAL without a fraction shows only in the size. No expression
+	// gives a TIMESTAMP, so that type counts as DATETIME.
+	return fmt.Sprintf(`IF(LENGTH(%[1]s) < 65536 AND %[1]s NOT RLIKE '[0-9][-.:][0-9]'
+			AND JSON_STORAGE_SIZE(%[1]s)=JSON_STORAGE_SIZE(CAST(%[1]s AS CHAR)), NULL,
+		(SELECT JSON_OBJECTAGG(drover_place, REPLACE(JSON_TYPE(drover_value), 'TIMESTAMP', 'DATETIME'))
+			FROM JSON_TABLE(JSON_EXTRACT(JSON_ARRAY(%[1]s), '$**.*', '$**[*]'), '$[*]'
+				COLUMNS (drover_place FOR ORDINALITY, drover_value JSON PATH '$')) drover_values
+			WHERE JSON_TYPE(drover_value) IN ('DECIMAL', 'DATE', 'TIME', 'DATETIME', 'TIMESTAMP')))`, column)
+}
+
+// ReadJSON returns the SQL that reads a column of MySQL's type JSON: its text, and its JSONTypes in a second line if it has any.
+func ReadJSON(column string) string {
+	return fmt.Sprintf(`IFNULL(CONCAT(%[1]s, '\n', %s), %[1]s)`, column, JSONTypes(column))
+}
+
+// longDouble matches a number whose last digit MySQL's JSON parser may miss. Its SQL parser is exact.
+var longDouble = lazy.Compile(`(^|[ \[])-?([\d.]{16,}|[\d.]+e[-+]?\d+)($|[,\]}])`)
+
+// JSON returns the SQL for a value that ReadJSON has read, or "" if its text will do.
+func JSON(value string) string {
+	text, typeList, typed := strings.Cut(value, "\n")
+	if !typed && !longDouble.MatchString(text) {
+		return ""
+	}
+
+	var document any
+	decoder := json.NewDecoder(strings.NewReader(text))
+	decoder.UseNumber()
+	if err := decoder.Decode(&document); err != nil {
+		return ""
+	}
+
+	b := jsonBuilder{elements: countMembers(document)}
+	if err := json.Unmarshal([]byte(cmp.Or(typeList, "{}")), &b.types); err != nil {
+		return ""
+	}
+
+	return "JSON_EXTRACT(" + b.array([]any{document}) + ", '$[0]')"
+}
+
+func countMembers(value any) (count int) {
+	switch v := value.(type) {
+	case map[string]any:
+		for _, member := range v {
+			count += 1 + countMembers(member)
+		}
+	case []any:
+		for _, element := range v {
+			count += countMembers(element)
 		}
 	}
 
-	return ""
+	return count
 }
 
-func buildJSON(value any) string {
-	var parts []string
+// A jsonBuilder turns a document into SQL. It numbers the values as JSONTypes does: all values of an object or an array
+// come before the values inside them.
+type jsonBuilder struct {
+	types             map[int]string
+	members, elements int // the last positions that are taken
+}
+
+func (b *jsonBuilder) value(value any, position int) string {
 	switch v := value.(type) {
 	case map[string]any:
-		for key, member := range v {
-			parts = append(parts, buildJSON(key), buildJSON(member))
-		}
-		return "JSON_OBJECT(" + strings.Join(parts, ",") + ")"
+		return b.object(v)
 	case []any:
-		for _, element := range v {
-			parts = append(parts, buildJSON(element))
-		}
-		return "JSON_ARRAY(" + strings.Join(parts, ",") + ")"
+		return b.array(v)
 	case string:
-		return fmt.Sprintf("_utf8mb4 x'%x'", v)
+		return jsonString(v, b.types[position])
 	case json.Number:
-		return numberLiteral(string(v))
+		return jsonNumber(string(v), b.types[position])
 	case bool:
 		return strconv.FormatBool(v)
 	}
@@ -52,12 +96,52 @@ func buildJSON(value any) string {
 	return "NULL"
 }
 
-// numberLiteral returns a DOUBLE if MySQL prints one like that. Otherwise the text stays an integer or a DECIMAL.
-func numberLiteral(text string) string {
-	f, _ := strconv.ParseFloat(text, 64) // the decoder has checked it
-	plain := f == 0 || math.Abs(f) >= 1e-15 && math.Abs(f) < 1e15
-	if plain && strings.Contains(text, ".") && strconv.FormatFloat(f, 'f', -1, 64) == strings.TrimSuffix(text, ".0") {
+func (b *jsonBuilder) object(members map[string]any) string {
+	first := b.members + 1
+	b.members += len(members)
+
+	asStored := func(x, y string) int { return cmp.Or(len(x)-len(y), strings.Compare(x, y)) }
+
+	var parts []string
+	for i, key := range slices.SortedFunc(maps.Keys(members), asStored) {
+		parts = append(parts, jsonString(key, ""), b.value(members[key], first+i))
+	}
+	return "JSON_OBJECT(" + strings.Join(parts, ",") + ")"
+}
+
+func (b *jsonBuilder) array(elements []any) string {
+	first := b.elements + 1
+	b.elements += len(elements)
+
+	var parts []string
+	for i, element := range elements {
+		parts = append(parts, b.value(element, first+i))
+	}
+	return "JSON_ARRAY(" + strings.Join(parts, ",") + ")"
+}
+
+func jsonString(text, jsonType string) string {
+	literal := fmt.Sprintf("_utf8mb4 x'%x'", text)
+
+	switch jsonType {
+	case "DATE":
+		return "CAST(" + literal + " AS DATE)"
+	case "TIME", "DATETIME":
+		return "CAST(" + literal + " AS " + jsonType + "(6))"
+	}
+
+	return literal
+}
+
+func jsonNumber(text, jsonType string) string {
+	readsAsDecimal := strings.Contains(text, ".") && !strings.Contains(text, "e")
+
+	switch isDecimal := jsonType == "DECIMAL"; {
+	case isDecimal && !readsAsDecimal:
+		return "CAST(" + text + " AS DECIMAL(65))"
+	case readsAsDecimal && !isDecimal:
 		return text + "e0"
 	}
+
 	return text
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/archive"
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
+	"github.com/drover-lvs/drover/internal/agent/tabledef"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -25,6 +26,9 @@ type Table struct {
 	Excluded bool   `json:"excluded,omitempty"` // the backup does not even have its files
 
 	file string // its files, relative to the data directory and without an extension
+
+	// typed makes Sum cover the types inside JSON, which only a copy through SQL can lose. No stored checksum has them.
+	typed bool
 }
 
 func (t Table) String() string { return t.Database + "." + t.Name }
@@ -104,7 +108,7 @@ const (
 	asBytes form = iota // as they are
 	asText              // for the server to parse
 	asNumber
-	asJSON // as text, unless the server would round a number in it
+	asJSON // as text, unless that would lose a type or a digit
 )
 
 // columns returns a table's columns, without the generated ones. source is the text to put after FROM to read all rows,
@@ -145,8 +149,7 @@ func newColumn(name, kind string) column {
 		text := "CAST(" + name + " AS CHAR)"
 		return column{name, text, text, asText}
 	case "json": // MySQL's binary format
-		text := "CAST(" + name + " AS CHAR)"
-		return column{name, text, text, asJSON}
+		return column{name, "CAST(" + name + " AS CHAR)", tabledef.ReadJSON(name), asJSON}
 	case "enum", "set": // a collation may take two members for the same
 		return column{name, raw, "CAST(" + name + " AS UNSIGNED)", asNumber}
 	case "mediumtext", "longtext", "mediumblob", "longblob": // CAST makes NULL of what exceeds max_allowed_packet
@@ -166,6 +169,9 @@ func (c *Conn) measure(ctx context.Context, t Table) (Table, error) {
 
 	values := []string{"''"}
 	for _, col := range columns {
+		if t.typed && col.form == asJSON {
+			col.hash = col.read
+		}
 		values = append(values, "IFNULL(CRC32("+col.hash+"),'')")
 	}
 

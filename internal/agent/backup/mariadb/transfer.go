@@ -216,6 +216,7 @@ func (l *Load) read(ctx context.Context, from *Conn) (rows int64, err error) {
 
 		if t.stored() {
 			// A replay may have changed the table, so the backup's checksum can't be used to check the copy.
+			t.typed = true
 			l.Tables[i], err = from.measure(ctx, t)
 			if err != nil {
 				return 0, fmt.Errorf("read table %q: %w", t, err)

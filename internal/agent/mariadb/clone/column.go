@@ -33,6 +33,7 @@ func newColumn(name, dataType string) column {
 	case "date", "time", "datetime", "timestamp", "inet4", "inet6", "uuid":
 		c.quote = "'"
 	case "json":
+		c.read = tabledef.ReadJSON(c.name)
 		c.json = true
 	case "geometry", "point", "linestring", "polygon", "multipoint", "multilinestring", "multipolygon",
 		"geometrycollection", "geomcollection":

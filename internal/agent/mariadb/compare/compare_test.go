@@ -85,10 +85,18 @@ var mariaDBChanges = []change{
 	{"virtual", "CREATE TABLE t (a INT, b DOUBLE AS (RAND())); INSERT INTO t (a) VALUES (1)", "", "", ""},
 }
 
+var mySQLChanges = []change{
+	valueChange("JSON", "JSON_OBJECT('a', DATE'2020-01-02')", `'{"a": "2020-01-02"}'`),
+	valueChange("JSON", "JSON_ARRAY(CAST(1.5 AS DECIMAL(7,1)))", "'[1.5]'"),
+	valueChange("JSON", "JSON_ARRAY(CAST(1 AS DECIMAL))", "'[1]'"),
+}
+
 func TestChanges(t *testing.T) {
 	all := changes
 	if database.MySQL() == "" {
 		all = append(all, mariaDBChanges...)
+	} else {
+		all = append(all, mySQLChanges...)
 	}
 
 	for _, c := range all {

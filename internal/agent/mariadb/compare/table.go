@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/tabledef"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -62,7 +63,9 @@ func (c column) text() string {
 		return "CAST(CAST(" + name + " AS DOUBLE) AS CHAR)"
 	case c.dataType == "enum", c.dataType == "set":
 		return "CONCAT(CAST(" + name + " AS UNSIGNED), ':', SHA1(" + name + "))"
-	case strings.HasSuffix(c.dataType, "text"), strings.HasSuffix(c.dataType, "blob"), c.dataType == "json":
+	case c.dataType == "json":
+		return "SHA1(" + tabledef.ReadJSON(name) + ")"
+	case strings.HasSuffix(c.dataType, "text"), strings.HasSuffix(c.dataType, "blob"):
 		return "SHA1(" + name + ")" // CAST would return NULL beyond max_allowed_packet
 	default:
 		return "SHA1(CAST(" + name + " AS BINARY))"
