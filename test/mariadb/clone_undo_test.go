@@ -69,8 +69,18 @@ func TestSlowCloneOfAwkwardData(t *testing.T) {
 
 	db1.sql("USE shop; CREATE TABLE t (a INT, b LONGBLOB); CREATE TRIGGER stale BEFORE DELETE ON t FOR EACH ROW DO OLD.a; ALTER TABLE t DROP a")
 	db1.ok("verify", "shop.t")
-	db2.refuses("db2 has its old data again except for trigger shop.stale", "rejoin", "--clone")
+	db2.refuses(`no server can load the trigger "shop.stale"`, "rejoin", "--clone")
+	db1.sql("USE shop; CREATE TABLE u (a INT, b INT); CREATE VIEW outdated AS SELECT a FROM u; ALTER TABLE u DROP a")
+	db2.refuses(`no server can load the view "shop.outdated"`, "rejoin", "--clone")
+	db1.sql("DROP VIEW shop.outdated")
 	s.healthy()
+
+	t.Log("status names what an undo could not restore")
+	db1.unlogged("DROP TRIGGER shop.stale")
+	db2.interruptAt(regexp.MustCompile("CREATE TABLE .orders"), 1, func(kill func()) { kill() }, "rejoin", "--clone")
+	db2.awaitAlarm("db2 has its old data again except for trigger shop.stale")
+	db1.refuses("not restored", "status", "--check")
+
 	if !onMySQL {
 		db1.sql("USE shop; DROP TRIGGER IF EXISTS stale; INSERT INTO t VALUES (REPEAT('x', 900000)); UPDATE t SET b=REPEAT('y', 900000); ALTER TABLE t ADD p POINT NOT NULL")
 		db1.sql("SET GLOBAL max_allowed_packet=1048576") // less than the event of the UPDATE

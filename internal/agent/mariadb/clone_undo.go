@@ -2,8 +2,11 @@ package mariadb
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 )
 
 // undoClone loads the old data again if a clone has failed or was killed. It returns the outcome as
@@ -50,12 +53,30 @@ func (c *Cluster) undoClone(ctx context.Context) (string, error) {
 
 	c.probeAll(ctx)
 	if p := c.servers.writer(); p != nil && p.ID == old.SourceID {
-		if err := c.follow(ctx, p); err != nil {
+		if err := errors.Join(c.follow(ctx, p), c.noteLost(ctx, p, old.Lost)); err != nil {
 			outcome += ", but: " + err.Error()
 		}
 	}
 
 	return outcome, nil
+}
+
+// noteLost marks the local server as different from the primary p, if an undo has not restored some objects.
+func (c *Cluster) noteLost(ctx context.Context, p *server, lost []string) error {
+	if len(lost) == 0 {
+		return nil
+	}
+
+	replica := ComparedReplica{Name: c.self.Name, id: c.self.ID}
+	for _, object := range lost {
+		kind, name, _ := strings.Cut(object, " ")
+		replica.Differences = append(replica.Differences, compare.Finding{
+			Object: compare.Object{Kind: kind, Name: name},
+			Text:   "was not restored after a failed clone",
+		})
+	}
+
+	return c.updateVerified(ctx, p, p.Record.Epoch, func(v *verified) { v.mark(replica, p.Name) })
 }
 
 // undoAfter undoes an unfinished clone after a command has failed or was interrupted. It returns

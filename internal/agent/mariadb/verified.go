@@ -108,6 +108,13 @@ func (v *verified) merge(c *Comparison, partial bool, now time.Time) {
 	}
 }
 
+// mark adds the differences of one replica, unless that replica is known to differ already.
+func (v *verified) mark(r ComparedReplica, primary string) {
+	next := map[string]difference{r.Name: {ID: r.id, From: primary, Findings: excerpt(r.Differences), Total: len(r.Differences)}}
+	maps.Copy(next, v.Differing)
+	v.Differing = next
+}
+
 // finish records the end of a comparison of all data, and why it was incomplete, or "".
 func (v *verified) finish(now time.Time, failure string) {
 	v.At = now.UTC().Truncate(time.Second)

@@ -15,6 +15,7 @@ const (
 	CodeAccessDenied       = 1045
 	CodeNoDatabase         = 1049
 	CodeShutdown           = 1053
+	CodeNoColumn           = 1054
 	CodeCantDrop           = 1091
 	CodeHostNotAllowed     = 1130
 	CodeTableDenied        = 1142

@@ -22,6 +22,10 @@ func (c *Cloner) Check(ctx context.Context, primary *Server) (upgrade bool, err 
 		return false, err
 	}
 
+	if err := primary.withSession(ctx, func(s *Server) error { return s.checkObjects(ctx) }); err != nil {
+		return false, err
+	}
+
 	if err := awaitXA(ctx, func() error { return primary.CheckXA(ctx) }); err != nil {
 		return false, err
 	}
