@@ -18,6 +18,7 @@ type verified struct {
 	Failures  int                   `json:"failures,omitempty"`  // how many of those in a row were incomplete
 	Failure   string                `json:"failure,omitempty"`   // why
 	Differing map[string]difference `json:"differing,omitempty"` // by server
+	Memory    string                `json:"memory,omitempty"`    // a MEMORY table that was not compared after a restart
 }
 
 // A difference stays until the server is cloned, or a comparison of all data finds it equal.
@@ -122,6 +123,7 @@ func (v *verified) finish(now time.Time, failure string) {
 	v.Failures++
 	if failure == "" {
 		v.Failures = 0
+		v.Memory = ""
 	}
 }
 
@@ -137,6 +139,19 @@ func (c *Comparison) gap() string {
 	}
 
 	return ""
+}
+
+// noteMemory records the end of a comparison of the MEMORY tables. A replica that took no part clears nothing.
+func (v *verified) noteMemory(c *Comparison) {
+	if c.gap() == "" {
+		v.Memory = ""
+	}
+
+	for _, r := range c.Replicas {
+		if len(r.Unchecked) > 0 {
+			v.Memory = r.Name + ": " + r.Unchecked[0].String()
+		}
+	}
 }
 
 // updateVerified changes the note under the advisory lock of p, if that is still the primary of the epoch.
@@ -200,7 +215,7 @@ func (v *verified) cure(name, primary string) string {
 	return "no replica is known to be equal, so " + primary + " may be the wrong one; if its data is right, then " + clone
 }
 
-// verifyProblems returns the known differences, and says if the scheduled comparisons keep failing.
+// verifyProblems returns the known differences, and what the agent's comparisons could not read.
 func (c *Cluster) verifyProblems() (list []Problem) {
 	v := c.servers.verified()
 	primary := c.servers.latest().Name
@@ -211,9 +226,13 @@ func (c *Cluster) verifyProblems() (list []Problem) {
 		}
 	}
 
+	gap := v.Memory
 	if c.config.VerifyEvery > 0 && v.Failures > 1 {
+		gap = v.Failure
+	}
+	if gap != "" {
 		list = append(list, problem(primary, "UNVERIFIED", "fix that, or see verify_skip; then run: drover mariadb verify",
-			"was not fully compared with its replicas (%s)", v.Failure)...)
+			"was not fully compared with its replicas (%s)", gap)...)
 	}
 
 	return list

@@ -95,6 +95,9 @@ func (c *Cluster) Verify(ctx context.Context, o VerifyOptions) (Comparison, erro
 
 	err = c.updateVerified(ctx, p, epoch, func(v *verified) {
 		v.merge(&result, o.partial(), time.Now())
+		if o.memory != nil {
+			v.noteMemory(&result)
+		}
 
 		for i, r := range result.Replicas {
 			if len(r.Differences) > 0 {

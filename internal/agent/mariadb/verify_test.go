@@ -204,3 +204,24 @@ func TestPacer(t *testing.T) {
 		}
 	})
 }
+
+func TestUncheckedMemoryTableIsNoted(t *testing.T) {
+	lost := compare.Finding{Object: compare.Object{Kind: "table", Name: "m"}, Text: "may be empty"}
+	const noted = "db2: table m may be empty"
+
+	var v verified
+	for _, step := range []struct {
+		replica ComparedReplica
+		want    string
+	}{
+		{ComparedReplica{Error: "it lags"}, ""},
+		{ComparedReplica{Name: "db2", Unchecked: []compare.Finding{lost}}, noted},
+		{ComparedReplica{Error: "it is down"}, noted},
+		{ComparedReplica{}, ""},
+	} {
+		v.noteMemory(&Comparison{Replicas: []ComparedReplica{step.replica}})
+		if v.Memory != step.want {
+			t.Errorf("after %+v: got %q, want %q", step.replica, v.Memory, step.want)
+		}
+	}
+}
