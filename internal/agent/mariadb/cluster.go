@@ -167,8 +167,20 @@ func (c *Cluster) probe(ctx context.Context, s *server) {
 	if s.refresh(ctx) != nil {
 		s.markDown(s.Err)
 		s.Err = c.connect(ctx, s)
+		if s.Err == nil && s.statusHangs(ctx) {
+			s.markDown(sqlconn.ErrStatusHangs)
+		}
 		_ = s.refresh(ctx) // the error is in s.Err
 	}
+}
+
+// statusHangs reports whether earlier probes are stuck on s. In doubt it reports false, and the probe finds out.
+func (s *server) statusHangs(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
+	defer cancel()
+
+	r, _ := s.One(ctx, sqlconn.StatusHangs)
+	return r["hangs"] == "1"
 }
 
 // probeAll rereads the state of all servers (server.Facts) in parallel, and reconnects where a session has failed.

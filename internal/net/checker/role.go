@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
 
@@ -92,15 +93,11 @@ func (a *roleProber) close() {
 	a.groups.leave(a.member)
 }
 
-// errTooManyConnections is MariaDB's error when clients have used up max_connections.
-const errTooManyConnections = 1040
-
 // connect logs in to MariaDB at the port that clients use. If max_connections is exhausted, it tries the admin port, if
 // one is configured, because a full server is still the primary or a replica.
 func (a *roleProber) connect(ctx context.Context) error {
 	err := a.login(ctx, a.check)
-	e, ok := errors.AsType[*mysql.MySQLError](err)
-	if !ok || e.Number != errTooManyConnections || a.member.AdminPort == 0 {
+	if !sqlconn.IsError(err, sqlconn.CodeTooManyConnections) || a.member.AdminPort == 0 {
 		return err
 	}
 
@@ -128,6 +125,9 @@ func (a *roleProber) sample(ctx context.Context, serving bool) (s roleSample, er
 		if err := a.connect(ctx); err != nil {
 			return s, err
 		}
+		if !a.member.Writer && a.statusHangs(ctx) {
+			return s, sqlconn.ErrStatusHangs
+		}
 	}
 
 	var format, ms int64
@@ -152,6 +152,12 @@ func (a *roleProber) sample(ctx context.Context, serving bool) (s roleSample, er
 	}
 
 	return s, err
+}
+
+// statusHangs reports whether earlier probes are stuck on the server. In doubt it reports false, and the probe finds out.
+func (a *roleProber) statusHangs(ctx context.Context) (hangs bool) {
+	_ = a.db.QueryRowContext(ctx, sqlconn.StatusHangs).Scan(&hangs)
+	return hangs
 }
 
 // mariaDBColumns renames MySQL's columns of SHOW REPLICA STATUS.
