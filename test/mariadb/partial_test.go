@@ -3,6 +3,7 @@ package mariadb_test
 import (
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -12,6 +13,11 @@ func TestSlowPartialTransaction(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 
+	t.Run("idle replicas", func(t *testing.T) { cutTransaction(t, false) })
+	t.Run("a replica lags", func(t *testing.T) { cutTransaction(t, true) })
+}
+
+func cutTransaction(t *testing.T, lagging bool) {
 	s := newSite(t, options{servers: 3})
 	old := s.healthy()
 	old.sql("CREATE TABLE shop.pictures (id INT PRIMARY KEY, data LONGBLOB)")
@@ -23,13 +29,24 @@ func TestSlowPartialTransaction(t *testing.T) {
 			"table ip cut { chain c { type filter hook input priority 0; ip saddr %v tcp sport 3307 quota over 1500 kbytes drop; }; }", old.addr))
 	}
 
+	current := s.except(old)
+	release := func() {}
+	if lagging {
+		old.sql("CREATE TABLE shop.late (a INT)")
+		s.awaitReplicas()
+		release = current[1].hold("LOCK TABLES shop.late READ")
+		current = current[:1]
+		old.stopAgent() // no heartbeat comes between the two transactions
+		old.sql("DROP TABLE shop.late")
+	}
+
 	ended := make(chan error, 1)
 	go func() {
 		_, err := old.root.Exec("INSERT INTO shop.pictures SELECT id, REPEAT('x', IF(id=3, 2000000, 20000)) FROM shop.orders")
 		ended <- err
 	}()
 
-	for _, n := range s.except(old) {
+	for _, n := range current {
 		n.awaitSQL("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED; SELECT COUNT(*) FROM shop.pictures", "2")
 	}
 
@@ -38,7 +55,8 @@ func TestSlowPartialTransaction(t *testing.T) {
 		t.Fatal("the transaction was acknowledged")
 	}
 
-	s.except(old)[0].failover().insertOrders(4, 4)
+	time.AfterFunc(5*time.Second, release)
+	current[0].failover().insertOrders(4, 4)
 	for _, n := range s.except(old) {
 		n.awaitSQL(countOrders, "4")
 		n.wantSQL("SELECT COUNT(*) FROM shop.pictures", "0")

@@ -1,6 +1,7 @@
 package mariadb
 
 import (
+	"fmt"
 	"net"
 	"path/filepath"
 	"strings"
@@ -17,13 +18,15 @@ func TestDropPartial(t *testing.T) {
 	const idle, busy = "Replica has read all relay log; waiting for more updates", "Waiting for dependent transaction to commit"
 	for _, test := range []struct {
 		name, io, sql, state, executed string
-		lag                            int // how often it reports whole transactions that it has not applied
+		lag                            int // whole transactions; it applies one for each query
 		want                           bool
 	}{
 		{"partial", "No", "Yes", idle, "4", 0, true},
 		{"reconnecting", "Connecting", "Yes", idle, "4", 0, true},
 		{"workers finish", "No", "Yes", idle, "4", 2, true},
-		{"far behind", "No", "Yes", busy, "4", 2, false},
+		{"the partial one waits for a worker", "No", "Yes", busy, "4", 2, true},
+		{"nearly there", "No", "Yes", busy, "4", 8, true},
+		{"far behind", "No", "Yes", busy, "4", 20, false},
 		{"connected", "Yes", "Yes", idle, "4", 0, false},
 		{"stopped", "No", "No", "", "4", 0, false},
 		{"all applied", "No", "Yes", idle, "9", 0, false},
@@ -39,11 +42,11 @@ func TestDropPartial(t *testing.T) {
 					}}
 				case query == "STOP REPLICA IO_THREAD":
 					test.io = "No"
-				case strings.Contains(query, "GTID_SUBSET") && test.lag > 0:
+				case strings.Contains(query, "GTID_SUBTRACT") && test.lag > 0:
 					test.lag--
-					return []sqlconn.Row{{"applied": "0"}}
+					return []sqlconn.Row{{"rest": fmt.Sprint("3e11fa47-71ca-11e1-9e33-c80aa9429562:1-", test.lag+1), "workers": "4"}}
 				case strings.HasPrefix(query, "SELECT"):
-					return []sqlconn.Row{{"version": "8.4.2", "applied": "1", "id": "7"}}
+					return []sqlconn.Row{{"version": "8.4.2", "id": "7"}}
 				case query == "KILL 7":
 					test.sql = "No"
 					if test.lag > 0 || test.io != "No" {
