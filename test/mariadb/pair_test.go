@@ -1,6 +1,7 @@
 package mariadb_test
 
 import (
+	"regexp"
 	"strings"
 	"testing"
 
@@ -80,4 +81,17 @@ func TestSlowPair(t *testing.T) {
 	db2.start()
 	s.contains(db2.ok("failover", "--accept-loss"), "Commits may be lost")
 	s.leads(s.writer, db2)
+}
+
+func TestSlowPrimaryOfAPairDiesInASwitchover(t *testing.T) {
+	slow(t)
+	s := newSite(t, options{servers: 2})
+	db1, db2 := s.nodes[0], s.nodes[1]
+	db1.insertOrders(1, 3)
+	s.healthy()
+
+	db2.interruptAt(regexp.MustCompile("RESET (SLAVE|REPLICA) ALL"), 1, func(func()) { db1.kill() }, "switchover")
+	db2.refuses("--accept-loss", "failover")
+	db2.ok("failover", "--to", "db2", "--accept-loss")
+	db2.wantSQL(countOrders, "3")
 }

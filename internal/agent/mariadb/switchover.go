@@ -122,7 +122,7 @@ func (c *Cluster) swap(ctx context.Context, old, next *server) (Move, error) {
 
 	move, err := c.promote(ctx, next, old)
 	if _, unclaimed := errors.AsType[unclaimedError](err); unclaimed && wasWritable {
-		return Move{}, c.undoSwitchover(ctx, old, replicas, mode, err)
+		return Move{}, c.undoSwitchover(ctx, old, next, replicas, mode, err)
 	}
 	if err != nil {
 		return Move{}, fmt.Errorf("%w; run the command again", err)

@@ -17,9 +17,18 @@ func (e unclaimedError) Unwrap() error { return e.error }
 // undoSwitchover makes the old primary writable again, after a promotion has failed with an unclaimedError. It returns
 // cause with the outcome appended.
 func (c *Cluster) undoSwitchover(
-	ctx context.Context, old *server, replicas servers, mode topology.AloneMode, cause error,
+	ctx context.Context, old, next *server, replicas servers, mode topology.AloneMode, cause error,
 ) error {
-	if err := c.reinstate(context.WithoutCancel(ctx), old, replicas, mode); err != nil {
+	ctx = context.WithoutCancel(ctx)
+
+	// Only one server of a pair may be a witness. Whether a silent server has taken that role, nobody can find out.
+	if len(c.servers) == 2 && old.refresh(ctx) != nil {
+		return fmt.Errorf("%s stopped answering after %s had all its commits.\n"+
+			"Bring %[1]s back and run the command again. If %[1]s is dead, run:\n"+
+			"  drover mariadb failover --to %[2]s --accept-loss", old.Name, next.Name)
+	}
+
+	if err := c.reinstate(ctx, old, replicas, mode); err != nil {
 		return fmt.Errorf("%w; see drover mariadb status", errors.Join(cause, err))
 	}
 	return fmt.Errorf("%w; %s stays the primary", cause, old.Name)
