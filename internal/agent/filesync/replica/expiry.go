@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
 	"github.com/drover-lvs/drover/internal/agent/filesync/watch"
@@ -18,7 +19,7 @@ type Expiry struct {
 	Prepared int64  `json:"prepared,omitempty"` // the last round whose deletions this server has
 	Dropped  int64  `json:"dropped,omitempty"`  // the last round whose tombstones are gone
 	Seen     Vector `json:"seen,omitempty"`     // the union of their vectors
-	Version  int64  `json:"version,omitempty"`  // their highest version
+	Version  int64  `json:"version,omitempty"`  // their highest version; before 0.5.0, it could be in the future
 	Partial  bool   `json:"partial,omitempty"`  // this server has yet to fetch files, so a name that it lacks proves nothing
 }
 
@@ -36,7 +37,7 @@ func (e Expiry) add(other Expiry) Expiry {
 func (e Expiry) outdates(ours, theirs Record) bool {
 	seen := e.Seen.covers(cmp.Or(ours.Edit, ours.Write))
 	if theirs == (Record{}) {
-		return seen || ours.Found && ours.Version <= e.Version
+		return seen || ours.Found && ours.Version <= min(e.Version, time.UnixMilli(e.Dropped+1).UnixNano())
 	}
 	// The name was used again after its tombstone was dropped.
 	return seen && !theirs.SameData(ours.Entry) && !theirs.Seen.covers(ours.Write) && !ours.Seen.covers(theirs.Write)
@@ -50,7 +51,9 @@ func (r *Replica) NextRound(tombstones []Offer) Expiry {
 	e := r.Expiry()
 	e.Prepared, e.Dropped = e.Dropped, max(e.Prepared+1, r.now().UnixMilli())
 	for _, t := range tombstones {
-		e = e.add(Expiry{Seen: t.Seen, Version: t.Version})
+		// A file may have had a date in the future, and all newer files would count as deleted.
+		deleted := time.Unix(t.Deleted+1, 0).UnixNano()
+		e = e.add(Expiry{Seen: t.Seen, Version: min(t.Version, deleted)})
 	}
 	return e
 }

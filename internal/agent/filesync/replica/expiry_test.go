@@ -3,6 +3,7 @@ package replica
 import (
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
 	"github.com/drover-lvs/drover/test/must"
@@ -71,6 +72,27 @@ func TestReturnAfterExpiry(t *testing.T) {
 			equal(t, "files", "new new new old", tree["again"]+" "+tree["e/2"]+" "+tree["edited"]+" "+tree["stays"])
 		})
 	}
+}
+
+func TestFutureDateOutdatesNoNewFile(t *testing.T) {
+	all := peers(t, 2)
+	a, b := all[0], all[1]
+	a.run("touch stays; touch -d '+10 years' gone")
+	converge(t, a, b)
+	a.run("rm gone")
+	converge(t, a, b)
+	equal(t, "dropped", 1, expire(a, b))
+	equal(t, "a version in the future", false, a.Expiry().Version > time.Now().Add(time.Hour*24).UnixNano())
+
+	b.away(func() { shell(t, b.home, "rm -r state; touch -d tomorrow site/new") })
+	converge(t, b, a)
+	a.shell("test -e new")
+}
+
+func TestStoredFutureVersionIsCapped(t *testing.T) {
+	stored := Expiry{Dropped: 1000, Version: 9e9}
+	equal(t, "an old file", true, stored.outdates(Record{Found: true, Version: 1e9, Write: Write{"b", 1}}, Record{}))
+	equal(t, "a new file", false, stored.outdates(Record{Found: true, Version: 2e9, Write: Write{"b", 1}}, Record{}))
 }
 
 // A new, empty server must not make a restored one give up the files that the site still has.
