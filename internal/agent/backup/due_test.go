@@ -122,3 +122,24 @@ func TestNewPrimaryDoesNotWaitForTheDeadOne(t *testing.T) {
 		}
 	}
 }
+
+func TestServersWithOtherClocksTakeNoTurns(t *testing.T) {
+	start := time.Date(2026, 12, 22, 12, 0, 0, 0, time.UTC)
+	have := &catalog.Catalog{}
+
+	for minute := range 10 {
+		for name, days := range map[string]int{"db1": 0, "db2": 30} {
+			now := start.AddDate(0, 0, days).Add(time.Duration(minute) * time.Minute)
+			site := &Site{Config: Defaults(), Now: func() time.Time { return now }}
+			site.Name = name
+
+			if kind := (&scheduler{Site: site, catalog: have}).dueKind(mariadb.Info{}, nil); kind != "" {
+				have.Backups = append(have.Backups, &catalog.Backup{Entry: catalog.Entry{Kind: kind, Server: name, Started: now, Time: now}})
+			}
+		}
+	}
+
+	if len(have.Backups) != 2 {
+		t.Errorf("%d backups, want one of each server", len(have.Backups))
+	}
+}

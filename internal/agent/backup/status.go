@@ -98,22 +98,35 @@ func reach(c *catalog.Catalog, index binlog.Index) (from, until time.Time) {
 // one.
 func (c *Config) next(have *catalog.Catalog, now time.Time, fits func(*catalog.Backup) bool) (next *Job) {
 	for i, when := range []schedule.When{c.Full, c.Differential, c.Incremental} {
-		var last time.Time
 		countsAsKind := func(b *catalog.Backup) bool { return fits(b) && slices.Contains(catalog.Kinds[:i+1], b.Kind) }
-		if b := have.Newest(countsAsKind); b != nil {
-			last = b.Started.In(now.Location())
+		at := nextAfter(when, have.Newest(countsAsKind), now)
+
+		// Two servers with very different clocks find each other's backups outdated. They would take turns without a
+		// pause, and soon expire all older backups. So a server's own backup satisfies its schedule too.
+		own := have.Newest(func(b *catalog.Backup) bool { return b.Server == c.Name && countsAsKind(b) })
+		if afterOwn := nextAfter(when, own, now); afterOwn.After(at) {
+			at = afterOwn
 		}
 
-		at := when.Next(last)
-		if when.Due(last, now) {
-			at = now
-		}
 		if !at.IsZero() && (next == nil || at.Before(next.Time)) {
 			next = &Job{Kind: catalog.Kinds[i], Time: at}
 		}
 	}
 
 	return next
+}
+
+// nextAfter returns when a schedule calls for the backup that follows last, which may be nil. The zero time is never.
+func nextAfter(when schedule.When, last *catalog.Backup, now time.Time) time.Time {
+	var started time.Time
+	if last != nil {
+		started = last.Started.In(now.Location())
+	}
+
+	if when.Due(started, now) {
+		return now
+	}
+	return when.Next(started)
 }
 
 // overdue reports whether the next scheduled backup is late, given the last backup. The grace period is twice the last
