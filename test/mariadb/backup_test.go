@@ -1,6 +1,7 @@
 package mariadb_test
 
 import (
+	"crypto/x509"
 	"encoding/json"
 	"fmt"
 	"net/netip"
@@ -9,6 +10,8 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/selfsigned"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
@@ -85,9 +88,16 @@ func TestSlowBackupOfAFullServer(t *testing.T) {
 	s := bareSite(t, options{servers: 2})
 	db := s.nodes[0]
 	s.must(s.lab.StopServer(t.Context(), lab.Director)) // its checks would free connections
+
+	certificate, key := selfsigned.PEM(&x509.Certificate{NotAfter: time.Now().Add(time.Hour)})
+	db.write("tls.pem", string(certificate)+string(key))
+	db.write("conf.d/50-tls.cnf", "[mysqld]\n"+either("ssl_cert=DIR/tls.pem\nssl_key=DIR/tls.pem\n", ""))
 	db.start()
 	db.ok("init", "--primary")
 	db.sql(shop + "; GRANT ALL ON *.* TO boss IDENTIFIED BY 'boss'; SET GLOBAL max_connections=10")
+
+	root := must.Get(db.root.Conn(t.Context()))
+	defer root.Close()
 
 	fill := func(user string) {
 		clients := s.client(lab.Client, "tcp", netip.AddrPortFrom(db.addr, 3306).String(), user, user)
@@ -100,6 +110,7 @@ func TestSlowBackupOfAFullServer(t *testing.T) {
 	fill("shop")
 	db.addBackups()
 	db.backup("run")
+	db.backup("restore", "--table", "shop.orders")
 
 	t.Log("none is left")
 	s.await("a full server", func() bool {
@@ -107,10 +118,18 @@ func TestSlowBackupOfAFullServer(t *testing.T) {
 		return db.root.Ping() != nil
 	})
 
+	must.Get(root.ExecContext(t.Context(), "INSERT INTO shop.orders VALUES (7)"+either("; SET GLOBAL require_secure_transport=1", "")))
 	db.backup("run")
+	then := time.Now()
 	db.startAgent()
 	db.awaitArchive()
 	db.backup("verify")
+
+	time.Sleep(time.Until(then.Add(time.Second))) // --to has whole seconds
+	must.Get(root.ExecContext(t.Context(), "DELETE FROM shop.orders"))
+	db.backup("restore", "--table", "shop.orders", "--to", then.Format(time.RFC3339))
+	s.must(root.QueryRowContext(t.Context(), "SELECT id FROM shop.orders").Scan(new(int)))
+
 	if db.root.Ping() == nil {
 		t.Error("the server was not full")
 	}

@@ -35,7 +35,7 @@ func (s *Site) ship(ctx context.Context, shipper *binlog.Shipper) error {
 	}
 	defer lock.Close()
 
-	c, err := s.account().ConnectToRead(ctx)
+	c, err := s.account().Connect(ctx)
 	if errors.Is(err, mariadb.ErrDown) {
 		return cmp.Or(shipper.ShipStopped(ctx, s.repo), err)
 	}

@@ -53,7 +53,7 @@ func (s *Site) tableJournal() string  { return filepath.Join(s.state, "restore-t
 func (s *Site) recover(ctx context.Context) error {
 	err := swap.Recover(s.folderJournal())
 	if err == nil && s.MariaDB != nil {
-		err = mariadb.Recover(ctx, s.MariaDB.Account, s.tableJournal())
+		err = mariadb.Recover(ctx, s.account(), s.tableJournal())
 	}
 
 	// A stopped server is no error. The table journal stays until the server runs again.

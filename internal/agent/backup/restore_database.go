@@ -29,7 +29,7 @@ func (r *restore) findServer(ctx context.Context) (err error) {
 		return errors.New("the backup has a database, but the configuration has no mariadb block: add one, or use --folder or --into")
 	}
 
-	r.tables.Live, err = r.MariaDB.Connect(ctx)
+	r.tables.Live, err = r.account().Connect(ctx)
 	if errors.Is(err, mariadb.ErrDown) {
 		return r.useStoppedServer(ctx, err)
 	}

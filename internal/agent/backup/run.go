@@ -170,7 +170,7 @@ func (s *Site) account() mariadb.Account {
 }
 
 func (s *Site) serverInfo(ctx context.Context) (mariadb.Info, error) {
-	c, err := s.account().ConnectToRead(ctx)
+	c, err := s.account().Connect(ctx)
 	if err != nil {
 		return mariadb.Info{}, err
 	}

@@ -3,6 +3,7 @@ package mariadb
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 
@@ -32,14 +33,32 @@ func (a Account) adminLogin() (sqlconn.Login, bool) {
 	return sqlconn.Login{Network: "tcp", Address: p.Address.String(), User: p.User, Password: p.Password}, os.SameFile(ours, theirs)
 }
 
-// ConnectToRead is Connect for a backup: while clients use up max_connections, it logs in at the
-// admin port. A restore can't use that session, because its client programs need the socket.
-func (a Account) ConnectToRead(ctx context.Context) (*Conn, error) {
-	c, full := a.Connect(ctx)
-	if !sqlconn.IsError(full, sqlconn.CodeTooManyConnections) {
-		return c, full
+// Connect logs in: at the socket, or at the admin port while clients use up max_connections. The error may be ErrDown.
+func (a Account) Connect(ctx context.Context) (*Conn, error) {
+	c, err := a.connectAtSocket(ctx)
+	if sqlconn.IsError(err, sqlconn.CodeTooManyConnections) {
+		c, err = a.connectAtAdminPort(ctx, err)
+	}
+	if err != nil {
+		return nil, err
 	}
 
+	c.account = a
+	return c, nil
+}
+
+// spareLogin returns a login that has room for one more session. c may have taken the last one at the socket.
+func (c *Conn) spareLogin(ctx context.Context) sqlconn.Login {
+	second, err := c.account.Connect(ctx)
+	if err != nil {
+		return c.login // The caller's own login reports the error.
+	}
+	defer second.Close()
+
+	return second.login
+}
+
+func (a Account) connectAtAdminPort(ctx context.Context, full error) (*Conn, error) {
 	l, ok := a.adminLogin()
 	if !ok {
 		return nil, full
@@ -51,4 +70,12 @@ func (a Account) ConnectToRead(ctx context.Context) (*Conn, error) {
 	}
 
 	return c, nil
+}
+
+// clientArguments returns the arguments with which a client program logs in, all but the password.
+func clientArguments(l sqlconn.Login) []string {
+	if host, port, err := net.SplitHostPort(l.Address); l.Network == "tcp" && err == nil {
+		return []string{"--protocol=tcp", "--host=" + host, "--port=" + port, "--user=" + l.User}
+	}
+	return []string{"--host=localhost", "--socket=" + l.Address, "--user=" + l.User}
 }

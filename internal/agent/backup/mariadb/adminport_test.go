@@ -42,7 +42,7 @@ func TestOnlyAFullServerIsAskedAtItsAdminPort(t *testing.T) {
 		{"nobody to ask", Account{Socket: socket}, sqlconn.CodeTooManyConnections, full},
 	} {
 		mysql.RegisterDialContext("unix", func(context.Context, string) (net.Conn, error) { return nil, &mysql.MySQLError{Number: c.answer} })
-		if _, err := c.account.ConnectToRead(t.Context()); !strings.HasSuffix(fmt.Sprint(err), c.want) {
+		if _, err := c.account.Connect(t.Context()); !strings.HasSuffix(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: got %v, want %s", c.name, err, c.want)
 		}
 	}

@@ -60,7 +60,7 @@ func ArchiveName(f flavor.Flavor) string {
 // error may be ErrRenamed or a
 // *DamageError.
 func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
-	c, err := j.Account.ConnectToRead(ctx)
+	c, err := j.Account.Connect(ctx)
 	if err != nil {
 		return p, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // A dialect is all that differs between MariaDB and MySQL.
@@ -22,7 +23,7 @@ type dialect interface {
 	// scratch says how to start a throw-away server on a data directory.
 	scratch(ctx context.Context, data, work string, l Layout) (launch, error)
 	// client returns the command-line client, which stops at the first error in its input.
-	client(ctx context.Context, socket, user, password string) *tool.Cmd
+	client(ctx context.Context, l sqlconn.Login) *tool.Cmd
 	// logReader returns the program that prints binary logs as SQL.
 	logReader(ctx context.Context, arguments ...string) *tool.Cmd
 

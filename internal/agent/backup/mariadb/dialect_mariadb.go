@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
 // mariaDialect backs up with mariadb-backup, and sends a script as one compound statement.
@@ -83,10 +84,11 @@ DELETE FROM mysql.global_priv WHERE User='drover_scratch';
 	}, nil
 }
 
-func (mariaDialect) client(ctx context.Context, socket, user, password string) *tool.Cmd {
+func (mariaDialect) client(ctx context.Context, l sqlconn.Login) *tool.Cmd {
 	cmd := tool.Command(ctx, "mariadb", "--no-defaults", "--binary-mode", "--comments", "--max-allowed-packet=1G",
-		"--skip-ssl", "--skip-ssl-verify-server-cert", "--host=localhost", "--socket="+socket, "--user="+user)
-	cmd.Env = append(cmd.Env, "MYSQL_PWD="+password)
+		"--skip-ssl", "--skip-ssl-verify-server-cert")
+	cmd.Args = append(cmd.Args, clientArguments(l)...)
+	cmd.Env = append(cmd.Env, "MYSQL_PWD="+l.Password)
 	return cmd
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/backup/blocks"
 	"github.com/drover-lvs/drover/internal/agent/backup/tool"
 	"github.com/drover-lvs/drover/internal/net/flavor"
+	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -129,10 +130,11 @@ GRANT ALL ON *.* TO drover_scratch@localhost WITH GRANT OPTION;
 // noLoginFile keeps a program from reading ~/.mylogin.cnf, which it does in spite of --no-defaults.
 const noLoginFile = "MYSQL_TEST_LOGIN_FILE=/nonexistent"
 
-func (mysqlDialect) client(ctx context.Context, socket, user, password string) *tool.Cmd {
+func (mysqlDialect) client(ctx context.Context, l sqlconn.Login) *tool.Cmd {
 	cmd := tool.Command(ctx, "mysql", "--no-defaults", "--binary-mode", "--comments", "--max-allowed-packet=1G", "--skip-reconnect",
-		"--default-character-set=utf8mb4", "--host=localhost", "--socket="+socket, "--user="+user)
-	cmd.Env = append(cmd.Env, "MYSQL_PWD="+password, noLoginFile)
+		"--default-character-set=utf8mb4")
+	cmd.Args = append(cmd.Args, clientArguments(l)...)
+	cmd.Env = append(cmd.Env, "MYSQL_PWD="+l.Password, noLoginFile)
 	return cmd
 }
 

@@ -18,7 +18,7 @@ const (
 
 // noteBesideSite is note for the live server, where a long checksum must not hold up an ALTER and the queries behind it.
 func (m *Moment) noteBesideSite(ctx context.Context, j Job, c *Conn) error {
-	watcher, err := j.Account.ConnectToRead(ctx)
+	watcher, err := j.Account.Connect(ctx)
 	if err != nil {
 		return err
 	}

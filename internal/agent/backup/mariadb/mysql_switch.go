@@ -93,7 +93,7 @@ func (d mysqlDialect) runDetached(ctx context.Context, c *Conn, folder string, l
 	defer lock.Close()
 
 	// The program inherits the file lock, so Recover waits for the program even after this process has died.
-	cmd := d.client(ctx, c.socket, c.user, c.password)
+	cmd := d.client(ctx, c.spareLogin(ctx))
 	cmd.Stdin = input
 	cmd.ExtraFiles = []*os.File{lock}
 	cmd.SysProcAttr.Pdeathsig = 0

@@ -1,7 +1,6 @@
 package mariadb
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -46,18 +45,20 @@ func relay(ctx context.Context, listen string, server sqlconn.Login, locked func
 func relayOne(ctx context.Context, client net.Conn, to sqlconn.Login, locked func()) {
 	defer client.Close()
 
-	server, err := net.Dial(to.Network, to.Address)
+	plain, err := net.Dial(to.Network, to.Address)
 	if err != nil {
 		return
 	}
-	defer server.Close()
-	defer context.AfterFunc(ctx, func() { server.Close() })()
+	defer plain.Close()
+	defer context.AfterFunc(ctx, func() { plain.Close() })()
+
+	server, err := relayGreeting(client, plain, to.Network == "tcp")
+	if err != nil {
+		return
+	}
 
 	go func() {
-		if greeting, err := readPacket(server); err == nil {
-			hideTLS(greeting[4:])
-			_, _ = io.Copy(client, io.MultiReader(bytes.NewReader(greeting), server))
-		}
+		_, _ = io.Copy(client, server)
 		client.Close()
 	}()
 
@@ -86,18 +87,6 @@ func readPacket(r io.Reader) ([]byte, error) {
 	packet = append(packet, make([]byte, int(packet[0])|int(packet[1])<<8|int(packet[2])<<16)...)
 	_, err := io.ReadFull(r, packet[4:])
 	return packet, err
-}
-
-// hideTLS clears CLIENT_SSL in a server's greeting. Since 11.4, mariadb-backup takes up the offer
-// in spite of --skip-ssl, and the relay could not read its statements. Both ends are on this
-// machine. MariaDB's documentation, "Initial Handshake Packet".
-func hideTLS(greeting []byte) {
-	const protocol, clientSSL = 10, 0x0800
-	version := bytes.IndexByte(greeting, 0)
-	// After the version: its NUL, the connection's ID, eight bytes of the scramble, and a filler.
-	if flags := version + 1 + 4 + 8 + 1; version > 0 && greeting[0] == protocol && flags+1 < len(greeting) {
-		greeting[flags+1] &^= clientSSL >> 8
-	}
 }
 
 // socketIn returns a path for a socket in an open folder. It fits the limit of 107 bytes however deep the folder is.

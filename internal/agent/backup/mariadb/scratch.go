@@ -169,7 +169,7 @@ func (s *Scratch) apply(ctx context.Context, arguments []string, count tool.Coun
 	arguments = append([]string{"--verify-binlog-checksum", "--local-load=" + s.work.Name()}, arguments...)
 	reader := s.dialect.logReader(ctx, arguments...)
 
-	client := s.dialect.client(ctx, s.socket, s.user, s.password)
+	client := s.dialect.client(ctx, s.login)
 	client.Args = append(client.Args, "--local-infile")
 
 	readLogs := func(w io.Writer) error {

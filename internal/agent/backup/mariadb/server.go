@@ -39,7 +39,8 @@ type Conn struct {
 
 	conn *sqlconn.Conn
 
-	socket, user, password string
+	login sqlconn.Login
+	account Account // of a live server
 
 	version flavor.Version
 	dialect dialect
@@ -62,8 +63,8 @@ func (a Account) password() (string, error) {
 	return password, nil
 }
 
-// Connect logs in. The error may be ErrDown.
-func (a Account) Connect(ctx context.Context) (*Conn, error) {
+// connectAtSocket logs in at the server's socket. The error may be ErrDown.
+func (a Account) connectAtSocket(ctx context.Context) (*Conn, error) {
 	password, err := a.password()
 	if err != nil {
 		return nil, err
@@ -97,7 +98,7 @@ func dial(ctx context.Context, l sqlconn.Login) (*Conn, error) {
 		return nil, err
 	}
 
-	c := &Conn{conn: conn, socket: l.Address, user: l.User, password: l.Password}
+	c := &Conn{conn: conn, login: l}
 	if err := c.greet(ctx); err != nil {
 		c.Close()
 		return nil, err
