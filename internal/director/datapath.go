@@ -125,22 +125,22 @@ func (p *dataPath) loadChosen() error {
 
 // lookupService returns a service's flags, or lvs.ErrNoService if it is not in the data path, or no
 // data path is loaded.
-func lookupService(k lvs.ServiceKey) (lvs.ServiceFlags, error) {
+func lookupService(k lvs.ServiceKey) (lvs.ServiceState, error) {
 	t, err := active.Open(false)
 	if errors.Is(err, datapath.ErrNotLoaded) {
-		return 0, lvs.ErrNoService
+		return lvs.ServiceState{}, lvs.ErrNoService
 	}
 	if err != nil {
-		return 0, err
+		return lvs.ServiceState{}, err
 	}
 	defer t.Close() //nolint:errcheck // only read
 
 	s, err := t.Service(k)
 	if errors.Is(err, lvs.ErrServiceNotDefined) {
-		return 0, lvs.ErrNoService
+		return lvs.ServiceState{}, lvs.ErrNoService
 	}
 
-	return s.Flags, err
+	return s, err
 }
 
 // resetInBackground returns a function for pools.Options.Reset that resets a server's connections in a new goroutine.

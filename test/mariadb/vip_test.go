@@ -115,3 +115,14 @@ func TestVIPs(t *testing.T) {
 		return !strings.Contains(left, s.writer.String()) && strings.Contains(left, "accept_local = 0")
 	})
 }
+
+func TestSlowReplicaWithdrawnByHand(t *testing.T) {
+	slow(t)
+	s := newSite(t, options{servers: 2})
+	s.awaitPool(s.reader, "db2")
+
+	for _, step := range []struct{ weight, pool string }{{"0", "db1"}, {"1", "db2"}} {
+		s.in(lab.Director, "ipvsadm", "-e", "-t", s.reader.String()+":3306", "-r", s.nodes[1].addr.String(), "-g", "-w", step.weight)
+		s.awaitPool(s.reader, step.pool)
+	}
+}

@@ -35,9 +35,12 @@ func (d *Director) apply(pools []*poolState) {
 		unchanged := equalServices(p.desired, services)
 
 		// The servers of an unchanged pool keep what an operator has done to them: see update.
-		if unchanged && d.dataPathErr == nil {
-			for i := range p.applied {
-				written[p.applied[i].ServiceKey] = p.applied[i].Destinations
+		for i := range p.applied {
+			service := &p.applied[i]
+			if unchanged && d.dataPathErr == nil {
+				written[service.ServiceKey] = service.Destinations
+			} else {
+				written[service.ServiceKey] = p.withdrawnOf(service)
 			}
 		}
 

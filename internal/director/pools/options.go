@@ -13,10 +13,10 @@ import (
 type Options struct {
 	// Open opens the service table for one update. The Director closes it afterwards.
 	Open func() (Table, error)
-	// Lookup returns a service's flags, or lvs.ErrNoService if it is not in the data path, for
+	// Lookup returns a service as the data path has it, or lvs.ErrNoService if it is not in the data path, for
 	// example because the data path was unloaded. If Lookup is nil, missing services are not
 	// detected.
-	Lookup func(lvs.ServiceKey) (lvs.ServiceFlags, error)
+	Lookup func(lvs.ServiceKey) (lvs.ServiceState, error)
 	// Reset terminates the connections of a real server that has weight 0. It must not block. If Reset is nil, the
 	// connections stay.
 	Reset func(lvs.ServiceKey, netip.AddrPort)

@@ -32,6 +32,8 @@ func (d *Director) repair(now time.Time) {
 	if d.lostECMP() {
 		d.undoManualChanges()
 	}
+
+	d.findWithdrawn()
 }
 
 // lostServices reports whether the services have disappeared from the data path. It looks up only the first service.
@@ -74,8 +76,8 @@ func (d *Director) restoreServices() {
 func (d *Director) lostECMP() bool {
 	for _, p := range d.pools {
 		if len(p.applied) > 0 && p.applied[0].Flags&lvs.ECMP != 0 {
-			flags, err := d.options.Lookup(p.applied[0].ServiceKey)
-			return err == nil && flags&lvs.ECMP == 0
+			actual, err := d.options.Lookup(p.applied[0].ServiceKey)
+			return err == nil && actual.Flags&lvs.ECMP == 0
 		}
 	}
 

@@ -71,10 +71,9 @@ func (s *scene) run() {
 	s.director = daemon.AddVital(s.daemon, New(s.daemon.Host(), Options{
 		Open:  func() (Table, error) { return &s.table, nil },
 		Store: s.store,
-		Lookup: func(k lvs.ServiceKey) (lvs.ServiceFlags, error) {
+		Lookup: func(k lvs.ServiceKey) (lvs.ServiceState, error) {
 			s.table.staged = s.table.services
-			is, err := s.table.Service(k)
-			return is.Flags, err
+			return s.table.Service(k)
 		},
 		Inherited: func() ([]lvs.ServiceState, error) {
 			if !s.inherits {

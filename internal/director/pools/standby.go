@@ -1,7 +1,6 @@
 package pools
 
 import (
-	"net/netip"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -38,21 +37,6 @@ func (d *Director) awaitsPrimary(p *poolState) bool {
 	}
 
 	return roleOf(p.vs) == "writer"
-}
-
-// disabledDatabases returns the database servers that are disabled or have weight 0, by the addresses that their role
-// checks connect to.
-func (p *poolState) disabledDatabases() (disabled []netip.Addr) {
-	for i, server := range p.state.Servers {
-		checks := p.vs.RealServers[i].Checks
-		for k := range checks {
-			if server.Weight == 0 && checks[k].Role() != nil {
-				disabled = append(disabled, checks[k].Addr.Addr())
-			}
-		}
-	}
-
-	return disabled
 }
 
 // dateFailures corrects the Since of each server that has failed while it stood by: it left its

@@ -39,14 +39,16 @@ func TestDisabledDatabases(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		override pool.Override
+		fails    bool
 		want     string
 	}{
 		"enabled":  {want: "[]"},
-		"disabled": {pool.Override{Disabled: true}, "[203.0.113.12]"},
-		"weight 0": {pool.Override{Weight: new(int32)}, "[203.0.113.12]"},
+		"disabled": {pool.Override{Disabled: true}, false, "[203.0.113.12]"},
+		"weight 0": {pool.Override{Weight: new(int32)}, false, "[203.0.113.12]"},
+		"no ping":  {fails: true, want: "[203.0.113.12]"},
 	} {
 		p := poolState{vs: &vs}
-		p.state, _ = pool.Next(&vs, pool.NewState(&vs), []pool.Verdict{{}, {Alive: true, Override: c.override}})
+		p.state, _ = pool.Next(&vs, pool.NewState(&vs), []pool.Verdict{{}, {Alive: !c.fails, Override: c.override}})
 		if got := fmt.Sprint(p.disabledDatabases()); got != c.want {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}

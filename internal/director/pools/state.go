@@ -42,6 +42,8 @@ type poolState struct {
 	recovering bool                  // a removed server waits for its checks
 	sorryUntil time.Time             // see drainSorry
 
+	withdrawn []destinationAddr // see findWithdrawn
+
 	waits        bool      // new connections wait for a primary: see updateWait
 	waitingSince time.Time // since when it has had no primary that takes them
 

@@ -39,7 +39,7 @@ type Conn struct {
 
 	conn *sqlconn.Conn
 
-	login sqlconn.Login
+	login   sqlconn.Login
 	account Account // of a live server
 
 	version flavor.Version
