@@ -186,6 +186,11 @@ func TestSlowReplicaDiffers(t *testing.T) {
 	s.contains(db2.ok("verify"), "db3 is equal to db1")
 	db1.refuses(`no table "orders"`, "verify", "orders")
 
+	conf := db1.read("drover.conf")
+	db1.configure("verify_skip *")
+	db1.refuses("leaves no table", "verify")
+	db1.write("drover.conf", conf)
+
 	t.Log("if all differ, they keep their reads")
 	db1.unlogged("DELETE FROM shop.orders WHERE id=-1")
 	db1.refuses("db1 may be the wrong one", "verify")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -79,6 +80,10 @@ func (c *Cluster) Verify(ctx context.Context, o VerifyOptions) (Comparison, erro
 	live, err := c.compareLive(ctx, p, o, skipped)
 	if err != nil {
 		return Comparison{}, fmt.Errorf("compare with %s: %w", p.Name, err)
+	}
+
+	if live.Tables == 0 && !o.partial() && slices.Contains(slices.Collect(maps.Values(skipped)), true) {
+		return Comparison{}, errors.New("verify_skip leaves no table to compare: name less in drover.conf")
 	}
 
 	result := Comparison{

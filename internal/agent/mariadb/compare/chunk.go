@@ -51,19 +51,18 @@ func (c chunk) split(ctx context.Context, s Session, n int) (head chunk, rest *c
 		return c, nil, nil
 	}
 
-	order := c.key.join(", ", func(_ int, col column) string { return c.sql() + "." + sqlconn.QuoteName(col.name) })
-	rows, err := s.Query(ctx, fmt.Sprintf("%s ORDER BY %s LIMIT %d, 1", c.query(c.key.id()+" id"), order, n-1))
+	rows, err := s.Query(ctx, fmt.Sprintf("%s ORDER BY %s LIMIT %d, 1", c.query(c.key.id()+" id"), c.key.order(c.Object), n-1))
 	if len(rows) == 0 {
 		return c, nil, err
 	}
 
 	last := rows[0]["id"]
-	rest = &chunk{rowSet: c.rowSet, key: c.key, where: c.key.beyond(">", last)}
+	rest = &chunk{rowSet: c.rowSet, key: c.key, where: c.key.beyond(after, last)}
 	if rest.where == c.where { // the index and the collation disagree
 		return c, nil, err
 	}
 
-	c.where += " AND " + c.key.beyond("<=", last)
+	c.where += " AND " + c.key.beyond(upTo, last)
 	return c, rest, err
 }
 

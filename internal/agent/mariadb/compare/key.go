@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
@@ -28,10 +29,12 @@ func (rs *rowSet) findKey(ctx context.Context, s Session) (*key, error) {
 		switch {
 		case slices.Contains(rs.period, r["Column_name"]):
 		case i < 0, !rs.columns[i].ordered(len(columns[index]) == 0), r["Non_unique"] != "0", r["Null"] == "YES", r["Sub_part"] != "",
-			r["Collation"] != "A", r["Index_type"] == "HASH", r["Ignored"] == "YES", r["Visible"] == "NO":
+			r["Collation"] == "", r["Index_type"] == "HASH", r["Ignored"] == "YES", r["Visible"] == "NO":
 			unfit[index] = true
 		default:
-			columns[index] = append(columns[index], rs.columns[i])
+			c := rs.columns[i]
+			c.descending = r["Collation"] == "D"
+			columns[index] = append(columns[index], c)
 		}
 	}
 
@@ -44,11 +47,33 @@ func (rs *rowSet) findKey(ctx context.Context, s Session) (*key, error) {
 	return nil, err
 }
 
-// ordered reports whether a server can seek to a value of c. It scans for an ENUM, which is cheap
-// only behind another column.
+// ordered reports whether a server can seek to a value of c. For an ENUM or a SET with too many values it scans, which
+// is cheap only behind another column.
 func (c column) ordered(first bool) bool {
-	return slices.Contains(slices.Concat(numberTypes, quotedTypes, shortTypes), c.dataType) ||
-		c.dataType == "enum" && !first
+	const exactBits = 52 // a server may compare a SET as a DOUBLE
+
+	switch c.dataType {
+	case "enum":
+		return c.listedValues() > 0 || !first
+	case "set":
+		return c.listedValues() > 0 || !first && c.members <= exactBits
+	}
+
+	return slices.Contains(slices.Concat(numberTypes, quotedTypes, shortTypes, floatTypes, codedTypes), c.dataType)
+}
+
+// listedValues returns how many values an ENUM or a SET has, or 0 if a query can't list them all.
+func (c column) listedValues() int {
+	const maxBits = 10
+
+	switch {
+	case c.dataType == "enum" && c.members < 1<<maxBits:
+		return c.members + 1
+	case c.dataType == "set" && c.members <= maxBits:
+		return 1 << c.members
+	}
+
+	return 0
 }
 
 func (k *key) join(separator string, each func(int, column) string) string {
@@ -65,8 +90,8 @@ func (k *key) id() string {
 		switch {
 		case slices.Contains(shortTypes, c.dataType):
 			return c.text()
-		case c.dataType == "enum":
-			return "HEX(CAST(" + sqlconn.QuoteName(c.name) + "+0 AS CHAR))"
+		case slices.Contains(codedTypes, c.dataType):
+			return "HEX(CAST(CAST(" + sqlconn.QuoteName(c.name) + " AS UNSIGNED) AS CHAR))"
 		}
 
 		return "HEX(" + c.text() + ")"
@@ -83,6 +108,9 @@ func value(id string, i int) []byte {
 // literal returns a value as SQL. IDs from a replica go into the primary's queries, so no byte may end the literal.
 func (c column) literal(value []byte) string {
 	switch text := string(value); {
+	case slices.Contains(floatTypes, c.dataType):
+		number, _ := strconv.ParseFloat(text, 64) // a damaged ID finds another row
+		return strconv.FormatFloat(number, 'e', -1, 64)
 	case slices.Contains(shortTypes, c.dataType) && c.charset != "":
 		return fmt.Sprintf("_%s x'%x'", c.charset, value)
 	case slices.Contains(shortTypes, c.dataType), strings.Trim(text, "0123456789abcdef-:. ") != "":
@@ -101,17 +129,67 @@ func (k *key) is(id string) string {
 	})
 }
 
-// beyond returns the condition for the rows on one side of an ID; op is > or <=. MariaDB uses no
-// index for (a, b) > (1, 2).
-func (k *key) beyond(op, id string) string {
+// A side is one of the two parts into which an ID divides an index.
+type side bool
+
+const (
+	upTo  side = false // with the ID's own row
+	after side = true
+)
+
+// beyond returns the condition for the rows on one side of an ID. MariaDB uses no index for (a, b) > (1, 2).
+func (k *key) beyond(which side, id string) string {
 	return "(" + k.join(" AND (", func(i int, c column) string {
-		name := sqlconn.QuoteName(c.name)
 		bound := c.literal(value(id, i))
-		if i == len(k.columns)-1 {
-			return name + op + bound
+		strictly := c.beyond(which, bound)
+		if which == after && i == len(k.columns)-1 {
+			return strictly
 		}
-		return name + op[:1] + bound + " OR " + name + "=" + bound
+		return strictly + " OR " + sqlconn.QuoteName(c.name) + "=" + bound
 	}) + strings.Repeat(")", len(k.columns))
+}
+
+// beyond returns the condition for the values on one side of a literal, without the literal itself.
+func (c column) beyond(which side, bound string) string {
+	name := sqlconn.QuoteName(c.name)
+	greater := (which == after) != c.descending
+
+	switch {
+	case c.listedValues() > 0:
+		return c.among(bound, greater)
+	case greater:
+		return name + ">" + bound
+	default:
+		return name + "<" + bound
+	}
+}
+
+// among lists the greater or the smaller values of an ENUM or a SET, because a server uses no index for their ranges.
+func (c column) among(bound string, greater bool) string {
+	limit, _ := strconv.Atoi(bound) // it comes from the primary
+
+	var values []string
+	for v := range c.listedValues() {
+		if v != limit && (v > limit) == greater {
+			values = append(values, strconv.Itoa(v))
+		}
+	}
+
+	if len(values) == 0 {
+		return "FALSE"
+	}
+	return sqlconn.QuoteName(c.name) + " IN (" + strings.Join(values, ",") + ")"
+}
+
+// order returns what follows ORDER BY.
+func (k *key) order(table Object) string {
+	return k.join(", ", func(_ int, c column) string {
+		name := table.sql() + "." + sqlconn.QuoteName(c.name)
+		if c.descending {
+			return name + " DESC"
+		}
+		return name
+	})
 }
 
 // show returns an ID for people.

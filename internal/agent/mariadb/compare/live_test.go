@@ -27,8 +27,17 @@ func TestChunks(t *testing.T) {
 		{"id INT, b ENUM('z', 'a'), c BINARY(1), PRIMARY KEY (id, b, c)", "(9, 'z', 0xff), (9, 'a', 0), (10, 'z', 0)", 4},
 		{"a INT UNIQUE", "(1), (NULL), (NULL)", 1},
 		{"a INT NOT NULL, KEY (a)", "(1), (1), (2)", 1},
-		{"a FLOAT, b INT, PRIMARY KEY (b, a)", "(0.1, 1), (0.2, 1), (0.3, 1)", 1},
-		{"a ENUM('a', 'b', 'c') PRIMARY KEY", "(1), (2), (3)", 1},
+		{"a FLOAT, b INT, PRIMARY KEY (b, a)", "(0.1, 1), (0.2, 1), (0.3, 1)", 4},
+		{"a ENUM('a', 'b', 'c') PRIMARY KEY", "(1), (2), (3)", 4},
+		{"a ENUM('2', '1', 'x,y'), b INT, PRIMARY KEY (a DESC, b)", "(0, 1), (2, 1), (2, 2)", 4},
+		{"a ENUM('a', '') PRIMARY KEY", "(0), (1), (2)", 4},
+		{"a SET('z', 'a') PRIMARY KEY", "(0), (2), (3)", 4},
+		{"a SET('a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j', 'k') PRIMARY KEY", "(0), (2), (3)", 1},
+		{"b INT, a SET('a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j', 'k'), PRIMARY KEY (b, a)", "(1, 0), (1, 2), (1, 2047)", 4},
+		{"a BIT(64) PRIMARY KEY", "(0), (~1), (~0)", 4},
+		{"a DOUBLE PRIMARY KEY", "(-1e300), (5e-324), (0.1)", 4},
+		{"a FLOAT(9,3) PRIMARY KEY", "(0.1), (0.101), (7.3)", 4},
+		{"a INT, b CHAR(1), PRIMARY KEY (a, b DESC)", "(1, 'a'), (1, 'b'), (2, 'c')", 4},
 	} {
 		t.Run(c.columns, func(t *testing.T) {
 			reset(t, "CREATE TABLE t ("+c.columns+"); INSERT INTO t VALUES "+c.values)

@@ -43,13 +43,33 @@ func (sc *Scope) tables(ctx context.Context, s Session) (map[Object]table, error
 // transactional reports whether t has snapshots and row locks.
 func (t *table) transactional() bool { return t.engine == "InnoDB" && t.kind != "SEQUENCE" }
 
-type column struct{ name, dataType, charset string }
+type column struct {
+	name, dataType, charset string
+	nullable                bool
+	members                 int  // of an ENUM or SET, or a few more
+	descending              bool // in a key
+}
+
+func columnOf(r sqlconn.Row) column {
+	return column{
+		name:     r["name"],
+		dataType: r["type"],
+		charset:  r["charset"],
+		nullable: r["nullable"] == "YES",
+		members:  strings.Count(r["declared"], ",") + 1,
+	}
+}
 
 // The data types whose values are exact as text.
 var (
 	numberTypes = []string{"tinyint", "smallint", "mediumint", "int", "bigint", "decimal", "year"}
 	quotedTypes = []string{"date", "time", "datetime", "timestamp", "inet4", "inet6", "uuid"}
 	shortTypes  = []string{"char", "varchar", "binary", "varbinary"}
+)
+
+var (
+	floatTypes = []string{"float", "double"}
+	codedTypes = []string{"enum", "set", "bit"} // an index sorts them by a number
 )
 
 // text returns an expression for a short ASCII text, without commas, that differs for different values.
@@ -59,7 +79,7 @@ func (c column) text() string {
 		return "CAST(" + name + " AS CHAR)"
 	case slices.Contains(shortTypes, c.dataType):
 		return "HEX(" + name + ")"
-	case c.dataType == "float", c.dataType == "double":
+	case slices.Contains(floatTypes, c.dataType):
 		return "CAST(CAST(" + name + " AS DOUBLE) AS CHAR)"
 	case c.dataType == "enum", c.dataType == "set":
 		return "CONCAT(CAST(" + name + " AS UNSIGNED), ':', SHA1(" + name + "))"
@@ -87,7 +107,8 @@ func (t *table) rowSets(ctx context.Context, s Session) ([]rowSet, error) {
 		return nil, nil
 	}
 
-	rows, err := s.Query(ctx, `SELECT column_name name, data_type type, character_set_name charset, generation_expression formula, extra extra
+	rows, err := s.Query(ctx, `SELECT column_name name, data_type type, character_set_name charset, generation_expression formula, extra extra,
+		is_nullable nullable, column_type declared
 		FROM information_schema.columns WHERE table_schema=? AND table_name=? ORDER BY ordinal_position`, t.Database, t.Name)
 	if err != nil {
 		return nil, err
@@ -106,7 +127,7 @@ func (t *table) rowSets(ctx context.Context, s Session) ([]rowSet, error) {
 			current.period = append(current.period, r["name"])
 			timed = r["type"] == "timestamp" // transaction IDs are each server's own
 		case !strings.Contains(r["extra"], "VIRTUAL"):
-			current.columns = append(current.columns, column{r["name"], r["type"], r["charset"]})
+			current.columns = append(current.columns, columnOf(r))
 		}
 	}
 
