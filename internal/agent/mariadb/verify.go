@@ -19,8 +19,9 @@ const DefaultVerifyWait = 5 * time.Minute
 
 // VerifyOptions are the options of drover mariadb verify.
 type VerifyOptions struct {
-	Tables []glob.Pattern // only these, as DATABASE.TABLE
-	Wait   time.Duration
+	Tables  []glob.Pattern // only these, as DATABASE.TABLE
+	Wait    time.Duration
+	Restart bool // do not go on where a comparison was interrupted
 
 	memory []string // only these tables, by name
 }
@@ -33,6 +34,7 @@ type Comparison struct {
 	Tables   int64                 `json:"tables"`
 	Rows     int64                 `json:"rows"`
 	Seconds  float64               `json:"seconds"`
+	Resumed  time.Time             `json:"resumed,omitzero"`  // when the interrupted comparison began that this one has finished
 	Skipped  map[glob.Pattern]bool `json:"skipped,omitempty"` // whether each pattern of verify_skip has matched
 	Replicas []ComparedReplica     `json:"replicas"`
 }
@@ -76,23 +78,19 @@ func (c *Cluster) Verify(ctx context.Context, o VerifyOptions) (Comparison, erro
 	}
 
 	epoch := p.Record.Epoch
-	skipped := map[glob.Pattern]bool{}
-	live, err := c.compareLive(ctx, p, o, skipped)
+	result := Comparison{Primary: p.Name, Skipped: map[glob.Pattern]bool{}}
+	live, err := c.compareLive(ctx, p, o, &result)
 	if err != nil {
 		return Comparison{}, fmt.Errorf("compare with %s: %w", p.Name, err)
 	}
 
-	if live.Tables == 0 && !o.partial() && slices.Contains(slices.Collect(maps.Values(skipped)), true) {
+	if live.Tables == 0 && !o.partial() && slices.Contains(slices.Collect(maps.Values(result.Skipped)), true) {
 		return Comparison{}, errors.New("verify_skip leaves no table to compare: name less in drover.conf")
 	}
 
-	result := Comparison{
-		Primary: p.Name,
-		Tables:  live.Tables,
-		Rows:    live.Rows,
-		Seconds: time.Since(begin).Seconds(),
-		Skipped: skipped,
-	}
+	result.Tables = live.Tables
+	result.Rows = live.Rows
+	result.Seconds = time.Since(begin).Seconds()
 
 	for i, s := range c.servers.without(p) {
 		result.Replicas = append(result.Replicas, compared(s, live.Replicas[i]))
@@ -156,23 +154,23 @@ func compared(s *server, r *compare.Replica) ComparedReplica {
 	return result
 }
 
-// compareLive runs the comparison in sessions of its own. The result has a replica for each server but p.
-func (c *Cluster) compareLive(
-	ctx context.Context, p *server, o VerifyOptions, skipped map[glob.Pattern]bool,
-) (*compare.Live, error) {
+// compareLive runs the comparison in sessions of its own. It returns a replica for each server but p, and sets
+// Skipped and Resumed in the result.
+func (c *Cluster) compareLive(ctx context.Context, p *server, o VerifyOptions, result *Comparison) (*compare.Live, error) {
 	scope, err := c.scope(ctx, c.servers.usable())
 	scope.Skip = func(object compare.Object) bool {
 		chosen := !o.partial() || matches(o.Tables, object.Path()) || slices.Contains(o.memory, object.Path())
 		for _, pattern := range c.config.VerifySkip {
 			if match := chosen && pattern.Match(object.Path()); match || !o.partial() {
-				skipped[pattern] = skipped[pattern] || match
+				result.Skipped[pattern] = result.Skipped[pattern] || match
 			}
 		}
 
 		return !chosen || object.Database == "drover" || object.Path() == "drover" || c.config.skips(object)
 	}
 
-	pace := newPacer(p)
+	epoch := p.Record.Epoch
+	pace := newPacer(ctx, p.countCommits)
 	live := &compare.Live{Scope: scope, Wait: o.Wait, TablesOnly: o.partial(), Rest: pace.rest, Progress: c.meter.Set}
 
 	sessions := verifySessions{cluster: c, primary: p, live: live}
@@ -187,7 +185,7 @@ func (c *Cluster) compareLive(
 
 	for _, s := range c.servers.without(p) {
 		r := &compare.Replica{CatchUp: func(ctx context.Context, limit time.Duration) error {
-			return pace.catchUp(ctx, s, limit)
+			return s.catchUp(ctx, p, epoch, limit)
 		}}
 		r.Err = s.checkApplies(p)
 		if r.Err == nil {
@@ -197,8 +195,23 @@ func (c *Cluster) compareLive(
 		live.Replicas = append(live.Replicas, r)
 	}
 
-	c.meter.Begin("comparing with "+p.Name, 0, "tables")
-	return live, live.Run(ctx)
+	c.meter.Begin("comparing with "+p.Name, 0, "rows")
+	if o.partial() {
+		return live, live.Run(ctx)
+	}
+
+	saved := c.newCheckpoint(p, live)
+	live.Reached = saved.reach
+	if !o.Restart {
+		live.Earlier = saved.resume()
+	}
+	if live.Earlier != nil {
+		result.Resumed = saved.Began
+	}
+
+	err = live.Run(ctx)
+	saved.close(err)
+	return live, err
 }
 
 // checkApplies returns why the replica s does not apply the transactions of p, or nil. It may be reconnecting.

@@ -2,100 +2,111 @@ package mariadb
 
 import (
 	"context"
-	"errors"
+	"math"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
-	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
-	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const (
-	restFactor = 12 // while applications write, a comparison rests this many times as long as it has worked
-	minWork    = 20 * time.Millisecond
-	maxRest    = 30 * time.Second
-	idleRate   = 10 // commits a second, heartbeats included, up to which it does not rest
+	allowedLoss = 0.06 // the share of the applications' commits that a comparison may cost
+	minRest     = 0.25 // of the time at work, to see how fast the applications are without the comparison
+	maxRest     = 30 * time.Second
+	minWork     = 20 * time.Millisecond
+	paceMemory  = time.Minute // older rates fade
+	idleRate    = 10          // commits a second, heartbeats included, up to which it does not rest
 )
 
-var errPrimaryMoved = errors.New("the primary has moved meanwhile: run drover mariadb verify again")
-
-// A pacer makes a comparison give way to the applications and to the replicas.
+// A pacer makes a comparison give way to the applications. It compares the primary's commit rates during work and during
+// rests, and rests just long enough to make up for the difference.
 type pacer struct {
-	primary *server
-	epoch   uint64
-	working time.Time // since then
+	countCommits func(context.Context) uint64
 
-	busy     bool // in the last period
-	period   time.Time
-	position gtid.List // when that began
+	since   time.Time // the start of the current work or rest
+	commits uint64    // at that time
+
+	working, resting tally
+	period           tally // of about a second
+	wasBusy          bool  // in the period before
 }
 
-func newPacer(p *server) *pacer {
-	return &pacer{primary: p, epoch: p.Record.Epoch, working: time.Now(), period: time.Now(), position: p.Applied}
+type tally struct{ commits, seconds float64 }
+
+func (t tally) plus(other tally) tally {
+	return tally{t.commits + other.commits, t.seconds + other.seconds}
 }
 
+func (t tally) times(factor float64) tally { return tally{t.commits * factor, t.seconds * factor} }
+
+func newPacer(ctx context.Context, countCommits func(context.Context) uint64) *pacer {
+	return &pacer{countCommits: countCommits, since: time.Now(), commits: countCommits(ctx)}
+}
+
+func (s *server) countCommits(ctx context.Context) uint64 {
+	_ = s.refresh(ctx) // catchUp reports it
+	return s.Applied.Count()
+}
+
+// rest ends a step of work with a pause of at least the given length.
 func (p *pacer) rest(ctx context.Context, pause time.Duration) error {
-	commits := p.position.Behind(p.primary.Applied)
-	passed := time.Since(p.period)
-	busy := float64(commits) > idleRate*max(passed.Seconds(), 1)
-	if passed >= time.Second {
-		p.busy = busy
-		p.period = time.Now()
-		p.position = p.primary.Applied
-	}
-
-	worked := time.Since(p.working)
+	worked := time.Since(p.since)
 	if worked < minWork && pause == 0 {
 		return ctx.Err()
 	}
 
-	if busy || p.busy {
-		pause = max(pause, min(restFactor*worked, maxRest))
+	p.endPhase(ctx, &p.working)
+	if p.busy() {
+		pause = max(pause, min(time.Duration(p.restFactor()*float64(worked)), maxRest))
+	} else {
+		p.working = tally{}
+		p.resting = tally{}
+	}
+	if pause == 0 {
+		return ctx.Err()
 	}
 
-	p.working = time.Now().Add(pause)
-	return sleep.For(ctx, pause)
-}
-
-// catchUp waits until the replica s has committed all that the primary has logged so far. The wait
-// does not count as work.
-func (p *pacer) catchUp(ctx context.Context, s *server, limit time.Duration) error {
-	if err := p.primary.refresh(ctx); err != nil {
+	if err := sleep.For(ctx, pause); err != nil {
 		return err
 	}
 
-	if !p.primary.leads(p.epoch) {
-		return errPrimaryMoved
-	}
-
-	for deadline := time.Now().Add(limit); ; {
-		begin := time.Now()
-		s.awaitPosition(ctx, p.primary.Applied, min(time.Until(deadline), time.Second))
-		p.working = p.working.Add(time.Since(begin))
-		_ = s.refresh(ctx) // checkApplies reports it
-
-		// s.applied includes a transaction that is logged, but not visible yet.
-		if err := s.checkApplies(p.primary); err != nil || s.SlavePos.Behind(p.primary.Applied) == 0 {
-			return err
-		}
-
-		if time.Until(deadline) <= 0 {
-			return compare.ErrLagging
-		}
-
-		if err := sleep.For(ctx, 10*time.Millisecond); err != nil {
-			return err
-		}
-	}
+	p.endPhase(ctx, &p.resting)
+	return nil
 }
 
-// awaitPosition only spares the server some polls. The caller must check the position.
-func (s *server) awaitPosition(ctx context.Context, position gtid.List, limit time.Duration) {
-	ctx, cancel := context.WithTimeout(ctx, limit+session.AnswerTimeout)
-	defer cancel()
-	_ = s.Exec(ctx, s.Spell("DO MASTER_GTID_WAIT(?, ?)"), position.String(), max(limit.Seconds(), 0.001)) // for MySQL, 0 is no limit
+// endPhase adds the current work or rest to its total.
+func (p *pacer) endPhase(ctx context.Context, total *tally) {
+	commits := max(p.countCommits(ctx), p.commits)
+	phase := tally{float64(commits - p.commits), time.Since(p.since).Seconds()}
+	p.commits = commits
+	p.since = time.Now()
+
+	fade := math.Exp(-phase.seconds / paceMemory.Seconds())
+	p.working = p.working.times(fade)
+	p.resting = p.resting.times(fade)
+
+	*total = total.plus(phase)
+	p.period = p.period.plus(phase)
 }
 
-// leads reports whether s is still the writable primary of an epoch.
-func (s *server) leads(epoch uint64) bool { return s.Writable && s.Record.Epoch == epoch }
+// busy reports whether applications are writing.
+func (p *pacer) busy() bool {
+	isBusy := p.period.commits > idleRate*max(p.period.seconds, 1)
+	if p.period.seconds >= 1 {
+		p.wasBusy = isBusy
+		p.period = tally{}
+	}
+
+	return isBusy || p.wasBusy
+}
+
+// restFactor returns how many times as long as the work a rest must be.
+func (p *pacer) restFactor() float64 {
+	loss := 1.0
+	if expected := p.resting.commits * p.working.seconds; expected > 0 {
+		// A small count may be high by chance.
+		sure := max(p.working.commits-math.Sqrt(p.working.commits), 0)
+		loss = 1 - sure*p.resting.seconds/expected
+	}
+
+	return max(loss/allowedLoss-1, minRest)
+}

@@ -7,15 +7,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
 	"github.com/drover-lvs/drover/internal/daemon"
-	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/text/glob"
-	"github.com/drover-lvs/drover/test/must"
 )
 
 // hasTable gives a mock an empty table with the given definition.
@@ -172,37 +169,6 @@ func TestRetryIsSooner(t *testing.T) {
 			t.Errorf("after %d failures: due is %t", failures, !want)
 		}
 	}
-}
-
-func TestPacer(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		const ms = time.Millisecond
-		p := newPacer(&server{})
-		commits := uint64(0)
-		for _, step := range []struct {
-			name                string
-			commits             uint64
-			work, atLeast, want time.Duration
-		}{
-			{"heartbeats", 2, 1000 * ms, 0, 0},
-			{"a pause that is asked for", 0, ms, 5 * ms, 5 * ms},
-			{"little work", 50, 10 * ms, 0, 0},
-			{"more work", 0, 90 * ms, 0, 100 * ms * restFactor},
-			{"the period ends", 0, 20 * ms, 0, 20 * ms * restFactor},
-			{"the next has just begun", 0, 20 * ms, 0, 20 * ms * restFactor},
-			{"idle again", 0, 1000 * ms, 0, 0},
-		} {
-			commits += step.commits
-			p.primary.Applied = gtid.List{{Seq: commits}}
-			time.Sleep(step.work)
-
-			begin := time.Now()
-			must.NoError(t, p.rest(t.Context(), step.atLeast))
-			if time.Since(begin) != step.want {
-				t.Errorf("%s: it rests for %v, want %v", step.name, time.Since(begin), step.want)
-			}
-		}
-	})
 }
 
 func TestUncheckedMemoryTableIsNoted(t *testing.T) {

@@ -18,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/text/english"
 	"github.com/drover-lvs/drover/internal/text/glob"
 	"github.com/drover-lvs/drover/internal/text/units"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 func (m *mariadbCommands) verifyCommand() *cobra.Command {
@@ -27,7 +28,8 @@ func (m *mariadbCommands) verifyCommand() *cobra.Command {
 		Short: "Compare the replicas with the primary, under load",
 		Long: `Compare the rows and definitions of all tables, and the views, triggers,
 routines, events and accounts. With arguments, compare only those tables; *
-matches any text. Replication and writes go on.
+matches any text. Replication and writes go on. A comparison of all tables
+continues where it was interrupted.
 
 While another replica is equal, one that differs takes no reads and is not
 promoted. "drover mariadb rejoin --clone" repairs it.
@@ -59,6 +61,7 @@ The exit status is 0 only if all was compared and nothing differs.`,
 
 	cmd.Flags().Var(units.Duration(&o.Wait, mariadb.DefaultVerifyWait), "wait",
 		"how long to wait for a replica that lags")
+	cmd.Flags().BoolVar(&o.Restart, "restart", false, "begin again after an interruption")
 	return cmd
 }
 
@@ -69,6 +72,10 @@ func (g *mariadbPage) comparison(c *mariadb.Comparison) {
 	g.paragraphf(ui.Plain, "Read %s %s of %s on %s, in %s.",
 		human.Number(uint64(c.Rows)), english.Plural(int(c.Rows), "row"),
 		english.Count(int(c.Tables), "table"), c.Primary, human.Elapsed(time.Duration(c.Seconds*float64(time.Second))))
+
+	if !c.Resumed.IsZero() {
+		g.paragraphf(ui.Yellow, "The other rows were equal in the interrupted run of %s.", walltime.Format(c.Resumed))
+	}
 
 	for _, pattern := range slices.Sorted(maps.Keys(c.Skipped)) {
 		if c.Skipped[pattern] {

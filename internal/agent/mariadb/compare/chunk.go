@@ -21,6 +21,7 @@ type chunk struct {
 	*rowSet
 	key   *key
 	where string
+	start string // the ID of the row before it; empty for the first chunk
 
 	blocked time.Duration // how long a lock has kept the writers waiting before the query
 }
@@ -57,7 +58,7 @@ func (c chunk) split(ctx context.Context, s Session, n int) (head chunk, rest *c
 	}
 
 	last := rows[0]["id"]
-	rest = &chunk{rowSet: c.rowSet, key: c.key, where: c.key.beyond(after, last)}
+	rest = c.after(last)
 	if rest.where == c.where { // the index and the collation disagree
 		return c, nil, err
 	}
@@ -66,40 +67,13 @@ func (c chunk) split(ctx context.Context, s Session, n int) (head chunk, rest *c
 	return c, rest, err
 }
 
-func nextSize(n int, took time.Duration) int {
-	return max(1, min(int(time.Duration(n)*chunkTime/max(took, 1)), 4*n, maxChunk), n/2)
+// after returns all rows of the table that follow an ID.
+func (c chunk) after(id string) *chunk {
+	return &chunk{rowSet: c.rowSet, key: c.key, where: c.key.beyond(after, id), start: id}
 }
 
-func (l *Live) compareRows(ctx context.Context, t table, replicas []*Replica) error {
-	sets, err := t.rowSets(ctx, l.Primary)
-	if err != nil {
-		return err
-	}
-
-	for _, rs := range sets {
-		k, err := rs.findKey(ctx, l.Primary)
-		if err != nil {
-			return err
-		}
-
-		rs.period = nil // a cascade gives each server times of its own
-
-		for rest, size := (&chunk{rowSet: &rs, key: k, where: "TRUE"}), firstChunk; rest != nil && len(pending(replicas, t.Object)) > 0; {
-			var c chunk
-			if c, rest, err = rest.split(ctx, l.Primary, size); err != nil {
-				return err
-			}
-
-			took, err := l.compareChunk(ctx, c, pending(replicas, t.Object))
-			if err != nil {
-				return err
-			}
-
-			size = nextSize(size, took)
-		}
-	}
-
-	return nil
+func nextSize(n int, took time.Duration) int {
+	return max(1, min(int(time.Duration(n)*chunkTime/max(took, 1)), 4*n, maxChunk), n/2)
 }
 
 // compareChunk returns how long the primary took for its checksum.
@@ -112,9 +86,7 @@ func (l *Live) compareChunk(ctx context.Context, c chunk, replicas []*Replica) (
 
 	took := time.Since(begin)
 	n, _ := strconv.ParseInt(want.rows, 10, 64)
-	if !c.history {
-		l.Rows += n
-	}
+	l.count(c, n)
 
 	var unequal []*Replica
 	for _, r := range replicas {
@@ -138,5 +110,5 @@ func (l *Live) compareChunk(ctx context.Context, c chunk, replicas []*Replica) (
 		}
 	}
 
-	return took, l.Rest(ctx, 0)
+	return took, nil
 }

@@ -21,14 +21,19 @@ type Live struct {
 	Wait            time.Duration // how long a replica may lag before the comparison goes on without it
 	TablesOnly      bool
 	Rest            func(ctx context.Context, atLeast time.Duration) error // pauses between steps, while nothing is locked
-	Progress        func(done, total int64)                                // of the tables
+	Progress        func(done, total int64)                                // of the rows; the total is an estimate
+
+	Earlier Bookmarks                      // of an interrupted comparison of the same servers
+	Reached func(table string, b Bookmark) // may be nil
 
 	Tables, Rows int64 // that Run has read on the primary
 
 	// Current is the table that Run is comparing. A session may give way on it, with a *giveway.ConflictError.
 	Current giveway.Table
 
-	held time.Duration // the last lock
+	held  time.Duration // the last lock
+	began []*Replica    // those without an error at the start
+	left  estimate
 }
 
 // A Replica is one server of a comparison, and its result.
@@ -61,6 +66,8 @@ func (l *Live) Run(ctx context.Context) error {
 			continue
 		}
 
+		l.began = append(l.began, r)
+
 		theirs, err := l.tables(ctx, r)
 		maps.Copy(all, theirs)
 
@@ -71,9 +78,10 @@ func (l *Live) Run(ctx context.Context) error {
 	}
 
 	maps.Copy(all, tables)
+	l.estimateRows(ctx, tables)
 
-	for i, o := range sorted(all) {
-		l.Progress(int64(i), int64(len(all)))
+	for _, o := range sorted(all) {
+		l.left.begin(o)
 		l.Current = giveway.Table{Database: o.Database, Name: o.Name}
 
 		if err := l.retryTable(ctx, all[o]); err != nil {

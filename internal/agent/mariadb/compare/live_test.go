@@ -40,7 +40,7 @@ func TestChunks(t *testing.T) {
 		{"a INT, b CHAR(1), PRIMARY KEY (a, b DESC)", "(1, 'a'), (1, 'b'), (2, 'c')", 4},
 	} {
 		t.Run(c.columns, func(t *testing.T) {
-			reset(t, "CREATE TABLE t ("+c.columns+"); INSERT INTO t VALUES "+c.values)
+			reset(t, "CREATE TABLE t ("+c.columns+"); INSERT IGNORE INTO t VALUES "+c.values)
 			ctx := t.Context()
 			s := connect(t, source)
 			sets, err := (&table{Object: Object{KindTable, "d", "t"}, hasRows: true}).rowSets(ctx, s)

@@ -1,0 +1,50 @@
+package mariadb
+
+import (
+	"io"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
+)
+
+func TestCheckpoint(t *testing.T) {
+	type site struct {
+		primary *server
+		replica *compare.Replica
+		saved   *checkpoint
+	}
+
+	for _, c := range []struct {
+		name    string
+		after   func(site)
+		resumes bool
+	}{
+		{"killed", func(site) {}, true},
+		{"interrupted", func(s site) { s.saved.close(io.EOF) }, true},
+		{"finished", func(s site) { s.saved.close(nil) }, false},
+		{"too old", func(site) { time.Sleep(checkpointLife + time.Second) }, false},
+		{"a failover", func(s site) { s.primary.Record.Epoch++ }, false},
+		{"a replica is back", func(s site) { s.replica.Err = nil }, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := site{primary: newServer(Member{Name: "db1"}), replica: &compare.Replica{Err: io.EOF}}
+			live := &compare.Live{Replicas: []*compare.Replica{s.replica}}
+			cluster := Cluster{
+				config:  Config{RescueFolder: t.TempDir() + "/new"},
+				servers: servers{s.primary, newServer(Member{Name: "db2"})},
+				self:    s.primary,
+			}
+
+			s.saved = cluster.newCheckpoint(s.primary, live)
+			time.Sleep(checkpointEvery)
+			s.saved.reach("t", compare.Bookmark{Done: true})
+			c.after(s)
+
+			if got := cluster.newCheckpoint(s.primary, live).resume()["t"].Done; got != c.resumes {
+				t.Errorf("%s: resumes: %t", c.name, got)
+			}
+		})
+	}
+}
