@@ -32,7 +32,7 @@ needs_proxy-apps := $(needs_test) php-fpm php-mysql php-gd wordpress wordpress-t
 	gunicorn=gunicorn
 needs_test-race := $(needs_test) gcc=gcc libc6-dev
 needs_bench := ip=iproute2
-needs_bench-data := $(needs_test) lsyncd=lsyncd
+needs_bench-data := $(needs_test) lsyncd=lsyncd mydumper=mydumper pt-table-checksum=percona-toolkit
 needs_bench-kernel := qemu-system-x86_64=qemu-system-x86 busybox-static cpio=cpio depmod=kmod \
 	ipvsadm=ipvsadm ip=iproute2
 needs_bench-http := ip=iproute2 curl=curl wrk=wrk nft=nftables haproxy=haproxy nginx=nginx \
@@ -154,8 +154,8 @@ bench: root setup-bench ## measure the data path, as ratios in one run (root)
 	@cd internal/datapath && bash -o pipefail -c '../../bin/bench.test -test.run ^TestBench | grep -vx PASS'
 
 .PHONY: bench-data
-bench-data: root setup-bench-data ## measure file sync beside lsyncd, backups, and moves of the database (root)
-	go test -v -tags bench -count=1 -p 1 -timeout 30m -run "^Test(Bench|Beside)" ./test/bench/files ./test/backup ./test/mariadb
+bench-data: root setup-bench-data ## measure file sync, backups, and copies and moves of the database (root)
+	go test -v -tags bench -count=1 -p 1 -timeout 4h -run "^Test(Bench|Beside)" ./test/bench/files ./test/backup ./test/mariadb
 
 .PHONY: bench-console
 bench-console: ## measure the console's first paint, and an update with 1,000 services (root)
