@@ -11,7 +11,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/giveway"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
-	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
 // An attempt writes a dump from one snapshot.
@@ -27,7 +26,8 @@ type attempt struct {
 
 // tryDump writes all data of s to w as SQL, and describes it in the image. The error may be a *giveway.ConflictError.
 func (c *Cloner) tryDump(ctx context.Context, s *Server, o *order, image *Image, w io.Writer) error {
-	c.Meter.Begin("copying "+s.ServerName, 0, progress.Bytes)
+	c.Meter.Begin("copying "+s.ServerName, 0, "rows")
+	s.rowMeter = c.Meter
 
 	watcher, err := s.Connect(ctx)
 	if err != nil {
@@ -78,10 +78,10 @@ func (a *attempt) write(ctx context.Context, w io.Writer) error {
 		return err
 	}
 
-	if err := a.writeObjects(ctx, catalog, io.MultiWriter(w, a.cloner.Meter)); err != nil {
+	if err := a.writeObjects(ctx, catalog, w); err != nil {
 		return err
 	}
-	if err := early.copyTo(w); err != nil {
+	if err := early.copyTo(w, nil); err != nil {
 		return err
 	}
 	if err := a.writeTables(ctx, w, stageLarge); err != nil {
@@ -105,6 +105,7 @@ func (a *attempt) survey(ctx context.Context) (*Server, error) {
 	if err := a.order.survey(ctx, s); err != nil {
 		return nil, fmt.Errorf("%s: list its tables: %w", s.ServerName, err)
 	}
+	a.cloner.Meter.Set(0, a.order.rows)
 
 	return s, a.image.manifest.ReadObjects(ctx, s)
 }
@@ -149,7 +150,6 @@ func (a *attempt) writeObjects(ctx context.Context, catalog *Server, w io.Writer
 
 // writeTables writes the remaining tables up to the end of a stage.
 func (a *attempt) writeTables(ctx context.Context, w io.Writer, last stage) error {
-	w = io.MultiWriter(w, a.cloner.Meter)
 	if _, err := io.WriteString(w, a.source.dialect().rowsPreamble()); err != nil {
 		return err
 	}

@@ -30,6 +30,8 @@ type Server struct {
 	RunClient func(ctx context.Context, in io.Reader, out io.Writer, program string, args ...string) error
 	// Scope returns what a comparison between this server and the local server covers.
 	Scope func(context.Context) (compare.Scope, error)
+
+	rowMeter *progress.Meter // counts the rows of a dump; may be nil
 }
 
 // connectAgain returns s with a new session.

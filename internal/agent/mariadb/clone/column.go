@@ -4,7 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"errors"
-	"fmt"
+	"unicode/utf8"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
@@ -16,7 +16,7 @@ type column struct {
 	name, read string
 	quote      string // around a value that is plain text
 	null       string // the SQL for a value that is read as NULL
-	raw        bool   // its bytes go as a hexadecimal literal
+	raw        bool   // its bytes go as a binary string
 	geometry   bool   // ALTER TABLE can leave an empty value, which no INSERT accepts
 	json       bool   // MySQL's type, which takes no binary string
 }
@@ -58,20 +58,44 @@ func rowEnd(start, name string) column {
 	return c
 }
 
-func (c column) appendValue(b []byte, value string, present bool) []byte {
+// appendValue appends a value as an SQL literal. NULL is nil.
+func (c *column) appendValue(b, value []byte) []byte {
 	switch {
-	case !present:
+	case value == nil:
 		return append(b, c.null...)
 	case c.json:
-		if built := tabledef.JSON(value); built != "" {
+		if built := tabledef.JSON(string(value)); built != "" {
 			return append(b, built...)
 		}
-		return fmt.Appendf(b, "_utf8mb4 x'%x'", value)
+		return appendString(append(b, "_utf8mb4 "...), value)
 	case c.raw:
-		return append(hex.AppendEncode(append(b, "x'"...), []byte(value)), '\'')
+		return appendString(append(b, "_binary "...), value)
 	}
 
-	return append(b, c.quote+value+c.quote...)
+	b = append(b, c.quote...)
+	b = append(b, value...)
+	return append(b, c.quote...)
+}
+
+// escapes has the letter for each byte that a server or a client program would misread inside a string.
+var escapes = [256]byte{0: '0', '\n': 'n', '\r': 'r', 0x1a: 'Z', '\'': '\'', '\\': '\\'}
+
+// appendString appends bytes as a literal. Text stays text, which is half as long to parse as hexadecimal.
+func appendString(b, value []byte) []byte {
+	if !utf8.Valid(value) {
+		return append(hex.AppendEncode(append(b, "x'"...), value), '\'')
+	}
+
+	b = append(b, '\'')
+	for _, char := range value {
+		if letter := escapes[char]; letter != 0 {
+			b = append(b, '\\', letter)
+		} else {
+			b = append(b, char)
+		}
+	}
+
+	return append(b, '\'')
 }
 
 // columns returns the columns of table that an INSERT can set.

@@ -37,7 +37,7 @@ func (c *Cloner) Dump(ctx context.Context, w io.Writer) (Image, error) {
 		return Image{}, err
 	}
 
-	return image, file.copyTo(w)
+	return image, file.copyTo(w, nil)
 }
 
 // dump stores all data of s as SQL, and describes it in the image. It begins again if it has to give way to the site.

@@ -1,9 +1,13 @@
 package clone
 
 import (
+	"database/sql"
+	"errors"
+	"strings"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestZoneTests(t *testing.T) {
@@ -19,5 +23,19 @@ func TestZoneTests(t *testing.T) {
 
 	if got, want := zoneTests(columns, true), "`a` <=> (DATE(`at`)) AND `b` <=> (from_unixtime(1,'%d'))"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestInserter(t *testing.T) {
+	var out strings.Builder
+	in := inserter{w: &out, head: "INSERT ", columns: []column{newColumn("a", "date"), newColumn("b", "blob")}}
+
+	for _, row := range [][]sql.RawBytes{{[]byte("1-2"), []byte("é'\\\x00\r\n")}, {nil, {0xbf, '\''}}, {nil, {}}} {
+		must.NoError(t, in.addRow(nil, row))
+	}
+	must.NoError(t, errors.Join(in.flush(), in.flush()))
+
+	if want := `INSERT ('1-2',_binary 'é\'\\\0\r\n'),(NULL,_binary x'bf27'),(NULL,_binary '');` + "\n"; out.String() != want {
+		t.Errorf("got %s, want %s", &out, want)
 	}
 }

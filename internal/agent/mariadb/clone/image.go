@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/net/gtid"
@@ -43,7 +44,8 @@ func (c *Cloner) Fetch(ctx context.Context, primary *Server, into *Copy) error {
 // Install replaces all data of the local server with the copy, and verifies the result. The argument upgrade comes
 // from Check. The server stays marked as cloning until the caller has set its history.
 func (c *Cloner) Install(ctx context.Context, copied *Copy, upgrade bool) error {
-	if err := c.replaceData(ctx, copied.spool.copyTo); err != nil {
+	dump := func(w io.Writer) error { return copied.spool.copyTo(w, c.Meter) }
+	if err := c.replaceData(ctx, dump); err != nil {
 		return err
 	}
 
@@ -60,7 +62,7 @@ func (c *Cloner) Install(ctx context.Context, copied *Copy, upgrade bool) error 
 
 // verify returns an error unless the local server has exactly the data of the manifest.
 func (c *Cloner) verify(ctx context.Context, m *compare.Manifest) error {
-	c.Meter.Begin("comparing the copy", 0, "tables")
+	c.Meter.Begin("comparing the copy", 0, "rows")
 	return c.Local.withSession(ctx, func(s *Server) error {
 		var found []compare.Finding
 		err := s.Exec(ctx, compare.Settings)

@@ -96,7 +96,7 @@ func (c *Cloner) load(ctx context.Context, dump func(io.Writer) error, options .
 	go func() {
 		defer close(dumped)
 
-		if err := dump(io.MultiWriter(w, c.Meter)); err != nil {
+		if err := dump(w); err != nil {
 			fail(err)
 		}
 		w.Close()

@@ -30,6 +30,7 @@ type order struct {
 	facts  map[giveway.Table]tableFacts
 	wanted map[giveway.Table]bool
 	slow   map[giveway.Table]bool // whatever size the server estimates
+	rows   int64                  // of all tables, as the server estimates them
 }
 
 type tableFacts struct {
@@ -50,9 +51,13 @@ func (o *order) survey(ctx context.Context, s *Server) error {
 	}
 
 	o.facts = map[giveway.Table]tableFacts{}
-	add := func(r sqlconn.Row) { o.facts[nameOf(r)] = tableFacts{r.Uint("bytes"), r.Int("age")} }
+	o.rows = 0
+	add := func(r sqlconn.Row) {
+		o.facts[nameOf(r)] = tableFacts{r.Uint("bytes"), r.Int("age")}
+		o.rows += r.Int("n")
+	}
 
-	return s.Each(ctx, add, `SELECT table_schema db, table_name name, data_length bytes, TIMESTAMPDIFF(SECOND, create_time, NOW()) age
+	return s.Each(ctx, add, `SELECT table_schema db, table_name name, data_length bytes, table_rows n, TIMESTAMPDIFF(SECOND, create_time, NOW()) age
 		FROM information_schema.tables WHERE table_type<>'VIEW' AND table_schema `+session.UserSchemas)
 }
 

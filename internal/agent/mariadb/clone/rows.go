@@ -2,11 +2,13 @@ package clone
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
+	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
 // A clone copies rows by itself, because mariadb-dump and mysqldump round FLOAT values to six digits.
@@ -22,12 +24,10 @@ func (s *Server) writeRows(ctx context.Context, w io.Writer, table sqlconn.Row, 
 		return err
 	}
 
-	var names, reads, aliases []string
-	for i, c := range columns {
-		alias := fmt.Sprint("c", i)
-		aliases = append(aliases, alias)
+	var names, reads []string
+	for _, c := range columns {
 		names = append(names, c.name)
-		reads = append(reads, c.read+" "+alias)
+		reads = append(reads, c.read)
 	}
 
 	query := "SELECT " + strings.Join(reads, ",") + " FROM " + tableName(table)
@@ -35,62 +35,66 @@ func (s *Server) writeRows(ctx context.Context, w io.Writer, table sqlconn.Row, 
 		query += " FOR SYSTEM_TIME ALL"
 	}
 
-	out := inserter{w: w, table: tableName(table), columns: strings.Join(names, ",")}
-	addRow := func(r sqlconn.Row) {
-		out.beginRow()
-
-		for i, c := range columns {
-			value, present := r[aliases[i]]
-
-			emptyGeometry := c.geometry && present && value == ""
-			if exact && emptyGeometry {
-				out.err = fmt.Errorf("%s has an empty geometry, which no server can load: set a value where its LENGTH is 0", c.name)
-			}
-
-			out.addValue(c, value, present)
-		}
-
-		out.endRow()
+	out := inserter{
+		w:       w,
+		meter:   s.rowMeter,
+		head:    "INSERT INTO " + tableName(table) + " (" + strings.Join(names, ",") + ") VALUES ",
+		columns: columns,
+		exact:   exact,
 	}
-
-	if err := s.Each(ctx, addRow, query); err != nil {
+	if err := s.EachRaw(ctx, query, out.addRow); err != nil {
 		return err
 	}
 
-	out.flush()
-	return out.err
+	return out.flush()
 }
 
-// An inserter collects rows into INSERT statements of about insertSize bytes. After an error, it writes nothing more.
+// An inserter collects rows into INSERT statements of about insertSize bytes.
 type inserter struct {
-	w              io.Writer
-	table, columns string // quoted
-	values         []byte // each value and each row is followed by a comma
-	err            error
+	w       io.Writer
+	meter   *progress.Meter
+	head    string // of each statement
+	columns []column
+	exact   bool
+
+	statement []byte // each value and each row is followed by a comma
+	rows      int64  // in that statement
 }
 
-func (in *inserter) beginRow() {
-	in.values = append(in.values, '(')
-}
-
-func (in *inserter) addValue(c column, value string, present bool) {
-	in.values = append(c.appendValue(in.values, value, present), ',')
-}
-
-func (in *inserter) endRow() {
-	in.values = append(in.withoutLastComma(), "),"...)
-	if len(in.values) > insertSize {
-		in.flush()
+func (in *inserter) addRow(_ []string, values []sql.RawBytes) error {
+	if in.rows == 0 {
+		in.statement = append(in.statement[:0], in.head...)
 	}
+	in.rows++
+
+	in.statement = append(in.statement, '(')
+	for i, value := range values {
+		c := &in.columns[i]
+		if emptyGeometry := c.geometry && value != nil && len(value) == 0; emptyGeometry && in.exact {
+			return fmt.Errorf("%s has an empty geometry, which no server can load: set a value where its LENGTH is 0", c.name)
+		}
+		in.statement = append(c.appendValue(in.statement, value), ',')
+	}
+	in.statement = append(in.withoutLastComma(), "),"...)
+
+	if len(in.statement) > insertSize {
+		return in.flush()
+	}
+	return nil
 }
 
-func (in *inserter) flush() {
-	if len(in.values) > 0 && in.err == nil {
-		_, in.err = fmt.Fprintf(in.w, "INSERT INTO %s (%s) VALUES %s;\n", in.table, in.columns, in.withoutLastComma())
+func (in *inserter) flush() error {
+	if in.rows == 0 {
+		return nil
 	}
-	in.values = in.values[:0]
+
+	in.meter.Add(in.rows)
+	in.rows = 0
+
+	_, err := in.w.Write(append(in.withoutLastComma(), ";\n"...))
+	return err
 }
 
 func (in *inserter) withoutLastComma() []byte {
-	return in.values[:len(in.values)-1]
+	return in.statement[:len(in.statement)-1]
 }

@@ -7,6 +7,8 @@ import (
 	"os"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
 // A spool holds compressed SQL in a file without a name, so that a killed command leaves nothing behind.
@@ -59,10 +61,10 @@ func writeCompressed(path string, fill func(spool) error) error {
 	return errors.Join(fill(spool{f}), f.Sync(), f.Close())
 }
 
-// copyTo decompresses the SQL in the spool's temporary file, and writes it to w.
-func (s spool) copyTo(w io.Writer) error {
+// copyTo decompresses the SQL in the spool's temporary file, and writes it to w. meter may be nil.
+func (s spool) copyTo(w io.Writer, meter *progress.Meter) error {
 	_, seekErr := s.file.Seek(0, io.SeekStart)
-	r, err := zstd.NewReader(s.file, zstd.WithDecoderConcurrency(1))
+	r, err := zstd.NewReader(metered(s.file, meter), zstd.WithDecoderConcurrency(1))
 	if err := errors.Join(seekErr, err); err != nil {
 		return err
 	}
@@ -70,6 +72,14 @@ func (s spool) copyTo(w io.Writer) error {
 
 	_, err = r.WriteTo(w)
 	return err
+}
+
+// metered returns a reader that reports how much of a file it has read.
+func metered(f *os.File, meter *progress.Meter) io.Reader {
+	if info, err := f.Stat(); err == nil {
+		meter.Set(0, info.Size())
+	}
+	return io.TeeReader(f, meter)
 }
 
 func (s spool) close() { s.file.Close() }

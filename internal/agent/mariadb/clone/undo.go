@@ -103,10 +103,10 @@ func (c *Cloner) reload(ctx context.Context, old *savedState) (lost []string, er
 
 	dump := func(w io.Writer) error {
 		if old.Rescued == "" {
-			return spool{f}.copyTo(w)
+			return spool{f}.copyTo(w, c.Meter)
 		}
 
-		_, err := io.Copy(w, f)
+		_, err := io.Copy(w, metered(f, c.Meter))
 		return err
 	}
 

@@ -3,7 +3,6 @@ package compare
 import (
 	"context"
 	"fmt"
-	"strconv"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
@@ -85,8 +84,7 @@ func (l *Live) compareChunk(ctx context.Context, c chunk, replicas []*Replica) (
 	}
 
 	took := time.Since(begin)
-	n, _ := strconv.ParseInt(want.rows, 10, 64)
-	l.count(c, n)
+	l.count(c, want.count())
 
 	var unequal []*Replica
 	for _, r := range replicas {

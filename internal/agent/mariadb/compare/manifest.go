@@ -122,16 +122,23 @@ func (rs *rowSet) total(ctx context.Context, s Session) (checksum, error) {
 	return readChecksum(ctx, s, "SELECT "+rs.checksumColumns()+rs.from())
 }
 
-// Check returns how the data of s differs from the manifest. It calls progress before each table.
+// Check returns how the data of s differs from the manifest. It calls progress before each table, in rows.
 func (m *Manifest) Check(ctx context.Context, s Session, progress func(done, total int64)) ([]Finding, error) {
 	copied := Manifest{Scope: m.Scope}
 	if err := copied.ReadDefinitions(ctx, s); err != nil {
 		return nil, err
 	}
 
+	var done, total int64
+	for o := range m.listed {
+		total += m.countRows(o)
+	}
+
 	var rows []Finding
-	for i, o := range sorted(m.listed) {
-		progress(int64(i), int64(len(m.listed)))
+	for _, o := range sorted(m.listed) {
+		progress(done, total)
+		done += m.countRows(o)
+
 		if m.catalog[o] != copied.catalog[o] {
 			continue
 		}
@@ -145,6 +152,13 @@ func (m *Manifest) Check(ctx context.Context, s Session, progress func(done, tot
 	}
 
 	return slices.Concat(rows, explain(mismatches(m.catalog, copied.catalog))), nil
+}
+
+func (m *Manifest) countRows(o Object) (rows int64) {
+	for _, sum := range m.sums[o] {
+		rows += sum.count()
+	}
+	return rows
 }
 
 func (m *Manifest) checkRows(ctx context.Context, s Session, o Object) ([]Finding, error) {

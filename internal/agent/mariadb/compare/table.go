@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
@@ -175,6 +176,11 @@ func RowEnd(start, end string) string {
 
 // A checksum has the number of rows and the sum of their hashes. With XOR, two equal rows would cancel out.
 type checksum struct{ rows, sum string }
+
+func (c checksum) count() int64 {
+	n, _ := strconv.ParseInt(c.rows, 10, 64) // it is only for the progress
+	return n
+}
 
 // checksumColumns returns the columns of a query for readChecksum.
 func (rs *rowSet) checksumColumns() string { return "COUNT(*) n, SUM(" + rs.hash() + ") sum" }

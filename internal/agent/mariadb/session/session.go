@@ -137,6 +137,14 @@ func (s *Session) Each(ctx context.Context, visit func(sqlconn.Row), text string
 	return s.conn.Each(ctx, visit, text, args...)
 }
 
+// EachRaw is Each for many rows: see sqlconn.Conn.EachRaw.
+func (s *Session) EachRaw(ctx context.Context, query string, visit func(columns []string, values []sql.RawBytes) error) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	return s.conn.EachRaw(ctx, query, visit)
+}
+
 // One runs a query and returns its only row, or nil if there is none.
 func (s *Session) One(ctx context.Context, query string, args ...any) (only sqlconn.Row, err error) {
 	ctx, cancel := context.WithTimeout(ctx, StatementTimeout)
