@@ -31,7 +31,7 @@ var families = []family{
 	{"BINARY(3)|VARBINARY(20)|TINYBLOB|BLOB|MEDIUMBLOB|LONGBLOB|BLOB COMPRESSED", "''|x'00'|x'ff5c27'|x'bf27'|REPEAT(x'80', 70000)", false},
 	{`ENUM('b', 'a', '2', '')|ENUM('it''s', 'a\\b', 'é')|SET('a', '1', 'x y')`, "0|1|2|3|4", true},
 	{"ENUM('🐑', '🐄', '?') CHARSET utf8mb4 COLLATE utf8mb4_bin|SET(x'ff', x'fe') CHARSET binary", "1|2|3", false},
-	{"JSON", `'null'|'{"b": [1.0, 18446744073709551615], "a": "🐑\\u0000"}'|JSON_ARRAY(1.50, 0.1e0+0.2e0, 7.038531e-26, 91.31746938524051e0)|JSON_OBJECT('d', DATE'2020-01-02', 'n', 1.5, 'all', JSON_ARRAY(JSON_OBJECT('t', CAST('-100:00:01' AS TIME)), CAST(3 AS DECIMAL), TIMESTAMP'2020-01-02 03:04:05.6'))`, false},
+	{"JSON", `'null'|'{"b": [1.0, 18446744073709551615], "a": "🐑\\u0000"}'|JSON_ARRAY(1.50, 0.1e0+0.2e0, 7.038531e-26, 91.31746938524051e0)|JSON_OBJECT('d', DATE'2020-01-02', 'n', 1.5, 'all', JSON_ARRAY(JSON_OBJECT('t', TIME'-23:00:01', 'long', CAST('-100:00:01' AS TIME)), CAST(3 AS DECIMAL), TIMESTAMP'2020-01-02 03:04:05.6'))`, false},
 	{"GEOMETRY|POINT|POINT SRID 4326|POINT REF_SYSTEM_ID=4326", shapes, false},
 	{"LINESTRING", "LINESTRING(POINT(0, 0), POINT(1, 1))", false},
 	{"POLYGON", "ST_GeomFromText('POLYGON((0 0,0 1,1 1,0 0))')", false},

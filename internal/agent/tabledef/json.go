@@ -18,13 +18,15 @@ import (
 // their types by position: first count the members of all objects, and then the elements of all arrays.
 func JSONTypes(column string) string {
 	// The search is slow, so most documents skip it. A DECIMAL without a fraction shows only in the size. No expression
-	// gives a TIMESTAMP, so that type counts as DATETIME.
+	// gives a TIMESTAMP, so that type counts as DATETIME. MySQL garbles a TIME of a day or more on its way into JSON, so
+	// such a value must stay a string.
 	return fmt.Sprintf(`IF(LENGTH(%[1]s) < 65536 AND %[1]s NOT RLIKE '[0-9][-.:][0-9]'
 			AND JSON_STORAGE_SIZE(%[1]s)=JSON_STORAGE_SIZE(CAST(%[1]s AS CHAR)), NULL,
 		(SELECT JSON_OBJECTAGG(drover_place, REPLACE(JSON_TYPE(drover_value), 'TIMESTAMP', 'DATETIME'))
 			FROM JSON_TABLE(JSON_EXTRACT(JSON_ARRAY(%[1]s), '$**.*', '$**[*]'), '$[*]'
 				COLUMNS (drover_place FOR ORDINALITY, drover_value JSON PATH '$')) drover_values
-			WHERE JSON_TYPE(drover_value) IN ('DECIMAL', 'DATE', 'TIME', 'DATETIME', 'TIMESTAMP')))`, column)
+			WHERE JSON_TYPE(drover_value) IN ('DECIMAL', 'DATE', 'DATETIME', 'TIMESTAMP')
+				OR JSON_TYPE(drover_value)='TIME' AND drover_value RLIKE '^"-?([01][0-9]|2[0-3]):'))`, column)
 }
 
 // ReadJSON returns the SQL that reads a column of MySQL's type JSON: its text, and its JSONTypes in a second line if it has any.

@@ -24,7 +24,8 @@ const (
 
 func valueChange(dataType, from, to string) change {
 	return change{
-		dataType, fmt.Sprintf("CREATE TABLE t (id INT PRIMARY KEY, v %s); INSERT INTO t VALUES (1, %s)", dataType, from), "UPDATE t SET v=" + to,
+		dataType, fmt.Sprintf("CREATE TABLE t (id INT PRIMARY KEY, v %s); INSERT INTO t VALUES (1, %s)", dataType, from),
+		"UPDATE t SET v=NULL; UPDATE t SET v=" + to, // MySQL skips an UPDATE to JSON that it takes for equal
 		"table d.t has other values in a row: id=1", otherValues,
 	}
 }
