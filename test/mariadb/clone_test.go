@@ -119,6 +119,13 @@ func TestSlowCloneOfLastReplica(t *testing.T) {
 	s.healthy()
 	s.await("the same rows", func() bool { return db1.sql(tables) == db2.sql(tables) })
 
+	if onMySQL {
+		t.Log("without performance_schema, the status says what it can't know")
+		db2.start()
+		db1.awaitAlarm("was not fully compared")
+		db1.refuses("performance_schema", "status", "--check")
+	}
+
 	db2.write("conf.d/60-watch.cnf", "[mysqld]\n"+either("", "performance-schema=ON\n"))
 
 	for _, write := range []string{"UPDATE shop.sessions SET n=-1", ""} {
