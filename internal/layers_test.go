@@ -67,7 +67,7 @@ var layers = []layer{
 	{"net/flavor", nil},
 	{"net/gtid", nil},
 	{"net/sqlconn", nil},
-	{"net/checker", []string{"sys/privsep", "text/charset", "text/redact", "sys/trackfile", "sys/script", "sys/rtnl", "lvs"}},
+	{"net/checker", []string{"net/sqlconn", "sys/privsep", "text/charset", "text/redact", "sys/trackfile", "sys/script", "sys/rtnl", "lvs"}},
 	{"net/control", []string{"text/progress"}},
 	{"net/trust", []string{"sys/privsep", "sys/keyring", "sys/atomicfile"}},
 	{"net/remote", []string{"sys/atomicfile", "sys/process", "sys/script"}},
@@ -146,7 +146,7 @@ var layers = []layer{
 	{"agent/mariadb/session", []string{"sys/sleep", "net/flavor", "net/gtid", "net/sqlconn", "agent/giveway"}},
 	{"agent/mariadb/topology", []string{"net/gtid", "cluster", "agent/wire"}},
 	{"agent/mariadb/decide", []string{"net/sqlconn", "cluster", "agent/mariadb/session", "agent/mariadb/topology"}},
-	{"agent/mariadb/compare", []string{"net/sqlconn", "agent/giveway"}},
+	{"agent/mariadb/compare", []string{"net/sqlconn", "agent/giveway", "agent/tabledef"}},
 	{"agent/mariadb/clone", []string{
 		"text/progress", "sys/atomicfile", "sys/sleep", "net/flavor", "net/gtid", "net/sqlconn",
 		"agent/giveway", "agent/tabledef", "agent/mariadb/session", "agent/mariadb/compare",

@@ -191,6 +191,12 @@ func TestSlowReplicaDiffers(t *testing.T) {
 	db1.refuses("leaves no table", "verify")
 	db1.write("drover.conf", conf)
 
+	db1.unlogged("CREATE TABLE shop.own (a INT)")
+	db1.configure("verify_skip *.own")
+	s.contains(db1.ok("verify"), `leaves out "*.own"`)
+	db1.unlogged("DROP TABLE shop.own")
+	db1.write("drover.conf", conf)
+
 	t.Log("if all differ, they keep their reads")
 	db1.unlogged("DELETE FROM shop.orders WHERE id=-1")
 	db1.refuses("db1 may be the wrong one", "verify")

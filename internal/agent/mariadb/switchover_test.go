@@ -48,7 +48,7 @@ func TestSwitchoverThatFails(t *testing.T) {
 		{"db1 of 3", "db3 runs DELETE, db2 refuses " + claim, stays, "db3 detached"},
 		{"db1 of 3", "db3 is writable, db2 refuses " + claim, stays, "db3 detached writable"},
 		// db1 may be cut off as a witness, so db2 must not commit alone.
-		{"db1 of 2", "db1 dies at CHANGE MASTER", "error: see drover mariadb status", "db1 down, db2 detached"},
+		{"db1 of 2", "db1 dies at CHANGE MASTER", "error: failover --to db2 --accept-loss", "db1 down, db2 detached"},
 		// db2 may have recorded itself, so db1 must stay read-only.
 		{"db1 of 2", "db2 dies at " + claim, "error: run the command again", "db1 follows db2 witness, db2 down"},
 		{"db1 of 2", "db1 restarts, db2 refuses " + claim, "error: run the command again", "db1 follows db2 witness, db2 detached"},

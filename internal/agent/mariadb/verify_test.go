@@ -64,7 +64,7 @@ func TestVerify(t *testing.T) {
 		{"db2 of 3", allHaveCarts + ", db3 has other carts", "[db3]", ""},
 		{"db2 of 3", "db1 has carts", "[db2? db3?]", ""},
 		{"db2 of 3", "db1 has carts, db2 differs", "[db2? db3?]", ""},
-		{"db2 of 3", "db1 has carts, skip carts", "equal map[*.carts:true][]", ""},
+		{"db2 of 3", "db1 has carts, skip carts", "error: verify_skip leaves no table", ""},
 		{"db2 of 3", "skip carts", "equal map[*.carts:false][]", ""},
 		{"db2 of 3", "db2 differs, db1 may differ", "equal []", ""},
 		{"db2 of 3", "db2 has carts, db3 dies", "[db2?] db3: connection refused", ""},
