@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"log"
 	"os"
 	"regexp"
 	"slices"
@@ -18,7 +17,7 @@ func TestMain(m *testing.M) {
 	if !slices.Equal(os.Args[1:], []string{revokeCommand}) {
 		Main(m)
 	} else if err := revokeOwnLeases(context.Background()); err != nil {
-		log.Fatal(err)
+		panic(err)
 	}
 }
 
