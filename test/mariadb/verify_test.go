@@ -134,6 +134,16 @@ func (s *site) wantCompared(after, want string) {
 
 func (n *node) unlogged(statements string) { n.force("SET sql_log_bin=0; " + statements) }
 
+// tamper changes a replica under load. It stops the applier meanwhile, because DDL beside a parallel applier can deadlock.
+func (n *node) tamper(statement string) {
+	// A parallel applier that stops in the middle of a write to MyISAM repeats that write.
+	release := n.nodes[0].hold("LOCK TABLES shop.myisam READ")
+	defer release()
+	n.awaitReplicas()
+
+	n.unlogged("STOP SLAVE SQL_THREAD; " + statement + "; START SLAVE SQL_THREAD")
+}
+
 // tampers are changes to the row ID of the table TBL, each with the statement that undoes it.
 var tampers = [][2]string{
 	{"UPDATE TBL SET n=1 WHERE id=ID", "UPDATE TBL SET n=0 WHERE id=ID"},
@@ -164,12 +174,10 @@ func TestSlowVerifyUnderLoad(t *testing.T) {
 		table := "shop." + verifiedTables[pick/len(tampers)].name
 		change := tampers[pick%len(tampers)]
 		fill := strings.NewReplacer("TBL", table, "ID", fmt.Sprint(1+2*random.IntN(verifiedRows/2))).Replace
-		apply := func(statement string) { // DDL beside a parallel applier can deadlock
-			victim.unlogged("STOP SLAVE SQL_THREAD; " + fill(statement) + "; START SLAVE SQL_THREAD")
-		}
-		apply(change[0])
+
+		victim.tamper(fill(change[0]))
 		s.wantCompared(fmt.Sprintf("seed %d, %s", *seed, fill(change[0])), victim.name+" "+table+"\n")
-		apply(change[1])
+		victim.tamper(fill(change[1]))
 	}
 
 	s.wantCompared("no change", "")
