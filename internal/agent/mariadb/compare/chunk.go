@@ -3,6 +3,8 @@ package compare
 import (
 	"context"
 	"fmt"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
@@ -64,6 +66,25 @@ func (c chunk) split(ctx context.Context, s Session, n int) (head chunk, rest *c
 
 	c.where += " AND " + c.key.beyond(upTo, last)
 	return c, rest, err
+}
+
+// splitByNumber is split without a query, for a key that is one integer. The head has the next n numbers, and so at most
+// n rows. For another key, rest is nil.
+func (c chunk) splitByNumber(n int) (head chunk, rest *chunk) {
+	if c.key == nil || len(c.key.columns) > 1 {
+		return c, nil
+	}
+
+	const bits = 63 // leaves room for n
+	only := c.key.columns[0]
+	start, err := strconv.ParseInt(string(value(c.start, 0)), 10, bits)
+	if err != nil || only.descending || !strings.HasSuffix(only.dataType, "int") {
+		return c, nil
+	}
+
+	last := fmt.Sprintf("%X", fmt.Sprint(start+int64(n)))
+	c.where += " AND " + c.key.beyond(upTo, last)
+	return c, c.after(last)
 }
 
 // after returns all rows of the table that follow an ID.

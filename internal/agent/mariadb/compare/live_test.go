@@ -124,6 +124,26 @@ func TestLastChunkDiffers(t *testing.T) {
 	}
 }
 
+func TestGapsInAnIntegerKey(t *testing.T) {
+	for key, ids := range map[string]string{"id": "-3000+n", "id DESC": "n", "id, n": "7", "`id`": "9223372036854769807+n", "id ASC": "n*n*n"} {
+		reset(t, "CREATE TABLE skipped (n INT AUTO_INCREMENT PRIMARY KEY); INSERT INTO skipped VALUES ()"+strings.Repeat(",()", 5999)+
+			"; CREATE TABLE t (id BIGINT, n INT, a INT, PRIMARY KEY ("+key+")) SELECT "+ids+" id, n FROM skipped")
+
+		l, _ := newLive(t)
+		want(t, l, "")
+		if l.Rows != 6000 {
+			t.Errorf("%s: read %d rows of 6000", key, l.Rows)
+		}
+
+		run(t, "UPDATE t SET a=1 WHERE n=3000", copied)
+		l, r := newLive(t)
+		must.NoError(t, l.Run(t.Context()))
+		if len(r.Differences) != 1 {
+			t.Errorf("%s: found %v", key, r.Differences)
+		}
+	}
+}
+
 func TestDefinitionKeepsChanging(t *testing.T) {
 	reset(t, twoRows)
 	l, r := newLive(t)

@@ -39,6 +39,7 @@ type walk struct {
 	replicas []*Replica
 	size     int  // of the next chunk, in rows
 	wide     bool // the rows are too long for glances
+	dense    bool // the last chunk had over half of the rows that it could have
 }
 
 func (w *walk) run(ctx context.Context, rest *chunk) error {
@@ -52,13 +53,13 @@ func (w *walk) run(ctx context.Context, rest *chunk) error {
 	}
 
 	for rest != nil && len(pending(w.replicas, t.Object)) > 0 {
-		head, tail, err := rest.split(ctx, w.Primary, w.size)
+		head, tail, err := w.split(ctx, rest)
 		if err != nil {
 			return err
 		}
 		rest = tail
 
-		if err := w.compare(ctx, head); err != nil {
+		if err := w.step(ctx, head); err != nil {
 			return err
 		}
 
@@ -71,6 +72,29 @@ func (w *walk) run(ctx context.Context, rest *chunk) error {
 	}
 
 	return nil
+}
+
+// split spares the primary the search for a chunk's end while the key has few gaps. Only that search finds the table's end.
+func (w *walk) split(ctx context.Context, c *chunk) (head chunk, rest *chunk, err error) {
+	if head, rest := c.splitByNumber(w.size); w.dense && rest != nil {
+		return head, rest, nil
+	}
+	return c.split(ctx, w.Primary, w.size)
+}
+
+// step compares one chunk, and notes how full it was.
+func (w *walk) step(ctx context.Context, c chunk) error {
+	size := w.size
+	rowsBefore := w.Rows
+	err := w.compare(ctx, c)
+
+	// A chunk with many gaps is quick, which says nothing about a full one. Rows of history are not counted.
+	w.dense = w.Rows-rowsBefore > int64(size/2)
+	if !w.dense && !c.history {
+		w.size = min(w.size, size)
+	}
+
+	return err
 }
 
 // compare compares one chunk, and chooses the size of the next.
