@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// Patience is how long a query may wait for a job. The rest of two seconds is for noticing that, and for the KILL.
-	Patience = 1200 * time.Millisecond
+	// MaxWait is how long a query may wait for a job. The rest of two seconds is for noticing that, and for the KILL.
+	MaxWait = 1200 * time.Millisecond
 
 	pollInterval = 100 * time.Millisecond
 	queryTimeout = 15 * time.Second

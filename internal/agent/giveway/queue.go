@@ -53,7 +53,7 @@ func (q *queue) check(ctx context.Context, g Guard, locks func() Locks) error {
 	return &ConflictError{Tables: append(wanted, namedIn(overdue, held.Read)...)}
 }
 
-// overdue returns the statements of all waiting sessions if one of them has waited for Patience.
+// overdue returns the statements of all waiting sessions if one of them has waited for MaxWait.
 func (q *queue) overdue(ctx context.Context, g Guard) (statements []string, err error) {
 	now := time.Now()
 	rows, err := g.query(ctx, "SELECT id id"+waiting)
@@ -70,7 +70,7 @@ func (q *queue) overdue(ctx context.Context, g Guard) (statements []string, err 
 	}
 	q.since = since
 
-	if longest < Patience {
+	if longest < MaxWait {
 		return nil, nil
 	}
 

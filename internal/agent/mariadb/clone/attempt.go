@@ -159,7 +159,7 @@ func (a *attempt) writeTables(ctx context.Context, w io.Writer, last stage) erro
 		err := a.writeTable(ctx, w, t)
 
 		// A copy that was cut short does not show that its table is quick.
-		if slow := time.Since(start) > giveway.Patience/2; slow || err == nil {
+		if slow := time.Since(start) > giveway.MaxWait/2; slow || err == nil {
 			a.order.slow[nameOf(t.Row)] = slow
 		}
 

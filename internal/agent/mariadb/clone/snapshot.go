@@ -161,8 +161,8 @@ func (s *Server) lockTables(ctx context.Context, tables []*table) error {
 		fmt.Sprintf("SET sql_log_bin=%t; LOCK TABLES %s; SET sql_log_bin=0", s.Writable, strings.Join(locks, ", ")))
 }
 
-// pin gives the reader all tables that no other session holds. A rollback to a savepoint releases the metadata locks that
-// were taken since, so the table that is copied first is pinned last.
+// pin takes the metadata lock of each table that is not locked yet, in the reader's session. A rollback to a savepoint
+// releases the metadata locks that were taken since, so the table that is copied first is pinned last.
 func (sn *snapshot) pin(ctx context.Context, tables []table) error {
 	var statements []string
 	for i, t := range slices.Backward(tables) {
