@@ -1,7 +1,6 @@
 package clone
 
 import (
-	"bufio"
 	"bytes"
 	"cmp"
 	"context"
@@ -25,7 +24,7 @@ type attempt struct {
 }
 
 // tryDump writes all data of s to w as SQL, and describes it in the image. The error may be a *giveway.ConflictError.
-func (c *Cloner) tryDump(ctx context.Context, s *Server, o *order, image *Image, w io.Writer) error {
+func (c *Cloner) tryDump(ctx context.Context, s *Server, o *order, image *Image, w *spoolWriter) error {
 	c.Meter.Begin("copying "+s.ServerName, 0, "rows")
 	s.rowMeter = c.Meter
 
@@ -41,23 +40,19 @@ func (c *Cloner) tryDump(ctx context.Context, s *Server, o *order, image *Image,
 	writing, cancel := context.WithCancel(ctx)
 	defer cancel()
 
-	buffer := bufio.NewWriter(w)
 	guard := watcher.Guard()
-	err = guard.Run(ctx, giveway.Job{
-		Do:    func() error { return a.write(writing, buffer) },
+	return guard.Run(ctx, giveway.Job{
+		Do:    func() error { return a.write(writing, w) },
 		Locks: a.locks,
 		Stop: func() {
 			cancel()
 			a.kill(ctx, guard)
 		},
 	})
-
-	// The writer's error wins, because a dump program reports a full disk only as a broken pipe.
-	return cmp.Or(buffer.Flush(), err)
 }
 
 // write writes the databases, the accounts and routines, the tables with their rows, and then all other objects.
-func (a *attempt) write(ctx context.Context, w io.Writer) error {
+func (a *attempt) write(ctx context.Context, w *spoolWriter) error {
 	catalog, err := a.survey(ctx)
 	if err != nil {
 		return err
@@ -71,7 +66,7 @@ func (a *attempt) write(ctx context.Context, w io.Writer) error {
 	}
 	defer early.close()
 
-	if err := early.fill(func(w io.Writer) error { return a.writeEarlyTables(ctx, w) }); err != nil {
+	if err := early.fill(func(w *spoolWriter) error { return a.writeEarlyTables(ctx, w) }); err != nil {
 		return err
 	}
 	if a.image.Position, err = a.position(ctx); err != nil {
@@ -81,10 +76,14 @@ func (a *attempt) write(ctx context.Context, w io.Writer) error {
 	if err := a.writeObjects(ctx, catalog, w); err != nil {
 		return err
 	}
-	if err := early.copyTo(w, nil); err != nil {
+	if err := early.copyTo(w); err != nil {
 		return err
 	}
 	if err := a.writeTables(ctx, w, stageLarge); err != nil {
+		return err
+	}
+
+	if err := a.beginPart(w, phaseLast); err != nil {
 		return err
 	}
 
@@ -111,7 +110,7 @@ func (a *attempt) survey(ctx context.Context) (*Server, error) {
 }
 
 // writeEarlyTables begins the snapshot, and writes all tables but the large ones.
-func (a *attempt) writeEarlyTables(ctx context.Context, w io.Writer) (err error) {
+func (a *attempt) writeEarlyTables(ctx context.Context, w *spoolWriter) (err error) {
 	if err := a.begin(ctx, a.order); err != nil {
 		return err
 	}
@@ -149,7 +148,7 @@ func (a *attempt) writeObjects(ctx context.Context, catalog *Server, w io.Writer
 }
 
 // writeTables writes the remaining tables up to the end of a stage.
-func (a *attempt) writeTables(ctx context.Context, w io.Writer, last stage) error {
+func (a *attempt) writeTables(ctx context.Context, w *spoolWriter, last stage) error {
 	if _, err := io.WriteString(w, a.source.dialect().rowsPreamble()); err != nil {
 		return err
 	}
@@ -168,7 +167,7 @@ func (a *attempt) writeTables(ctx context.Context, w io.Writer, last stage) erro
 }
 
 // writeTable writes a table's definition and rows, and keeps its triggers for the end. It adds all to the manifest.
-func (a *attempt) writeTable(ctx context.Context, w io.Writer, t table) error {
+func (a *attempt) writeTable(ctx context.Context, w *spoolWriter, t table) error {
 	s := t.holder
 	manifest := &a.image.manifest
 	name := nameOf(t.Row)
@@ -187,5 +186,25 @@ func (a *attempt) writeTable(ctx context.Context, w io.Writer, t table) error {
 	}
 
 	exact := a.image.exact && !manifest.Skip(compare.Object{Database: name.Database, Name: name.Name})
-	return manifest.ReadRows(ctx, s, name.Database, name.Name, func() error { return s.writeInZone(ctx, w, t.Row, exact) })
+	return manifest.ReadRows(ctx, s, name.Database, name.Name, func() error { return a.writeContent(ctx, w, t, exact) })
+}
+
+// writeContent writes a table's rows. The rows of a large table get a part of their own.
+func (a *attempt) writeContent(ctx context.Context, w *spoolWriter, t table, exact bool) error {
+	if t.stage != stageLarge {
+		return t.holder.writeInZone(ctx, w, t.Row, exact)
+	}
+
+	if err := a.beginPart(w, phaseRows); err != nil {
+		return err
+	}
+	if err := t.holder.writeInZone(ctx, w, t.Row, exact); err != nil {
+		return err
+	}
+
+	return a.beginPart(w, phaseFirst)
+}
+
+func (a *attempt) beginPart(w *spoolWriter, p phase) error {
+	return w.beginPart(p, a.source.dialect().rowsPreamble())
 }

@@ -37,11 +37,11 @@ func (c *Cloner) Dump(ctx context.Context, w io.Writer) (Image, error) {
 		return Image{}, err
 	}
 
-	return image, file.copyTo(w, nil)
+	return image, file.copyTo(w)
 }
 
 // dump stores all data of s as SQL, and describes it in the image. It begins again if it has to give way to the site.
-func (c *Cloner) dump(ctx context.Context, s *Server, image *Image, into spool) (err error) {
+func (c *Cloner) dump(ctx context.Context, s *Server, image *Image, into *spool) (err error) {
 	if err := s.dialect().checkDump(ctx, s); err != nil {
 		return err
 	}
@@ -51,7 +51,7 @@ func (c *Cloner) dump(ctx context.Context, s *Server, image *Image, into spool) 
 
 	r := retries{cloner: c, source: s, order: newOrder()}
 	for {
-		err := into.fill(func(w io.Writer) error { return c.tryDump(ctx, s, r.order, image, w) })
+		err := into.fill(func(w *spoolWriter) error { return c.tryDump(ctx, s, r.order, image, w) })
 		if err == nil {
 			return nil
 		}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
 	"github.com/drover-lvs/drover/internal/net/gtid"
@@ -21,7 +20,7 @@ type Image struct {
 // A Copy is a dump of the primary in a temporary file.
 type Copy struct {
 	Image
-	spool spool
+	spool *spool
 }
 
 // NewCopy returns an empty copy, for Fetch to fill. The caller must close it.
@@ -44,8 +43,7 @@ func (c *Cloner) Fetch(ctx context.Context, primary *Server, into *Copy) error {
 // Install replaces all data of the local server with the copy, and verifies the result. The argument upgrade comes
 // from Check. The server stays marked as cloning until the caller has set its history.
 func (c *Cloner) Install(ctx context.Context, copied *Copy, upgrade bool) error {
-	dump := func(w io.Writer) error { return copied.spool.copyTo(w, c.Meter) }
-	if err := c.replaceData(ctx, dump); err != nil {
+	if err := c.replaceData(ctx, func() error { return c.loadParts(ctx, copied.spool) }); err != nil {
 		return err
 	}
 

@@ -1,10 +1,14 @@
 package clone
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"runtime"
 	"slices"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/text/progress"
@@ -16,13 +20,13 @@ var loadOptions = []string{"--default-character-set=utf8mb4", "--binary-mode", "
 const loadSettings = "--init-command=SET sql_log_bin=0, autocommit=1, completion_type=0, sql_safe_updates=0, sql_quote_show_create=1, " +
 	"explicit_defaults_for_timestamp=1, innodb_strict_mode=0"
 
-// replaceData drops all data of the local server, and loads the SQL that dump writes. It leaves the database
+// replaceData drops all data of the local server, and then calls load. It leaves the database
 // session.CloningMark in place, for the caller to drop.
-func (c *Cloner) replaceData(ctx context.Context, dump func(io.Writer) error, options ...string) error {
-	return c.AllowWrites(ctx, func() error { return c.dropAndLoad(ctx, dump, options...) })
+func (c *Cloner) replaceData(ctx context.Context, load func() error) error {
+	return c.AllowWrites(ctx, func() error { return c.dropAndLoad(ctx, load) })
 }
 
-func (c *Cloner) dropAndLoad(ctx context.Context, dump func(io.Writer) error, options ...string) error {
+func (c *Cloner) dropAndLoad(ctx context.Context, load func() error) error {
 	s := c.Local
 
 	// The dump replaces the accounts, so the passwords of this machine are read first.
@@ -51,7 +55,14 @@ func (c *Cloner) dropAndLoad(ctx context.Context, dump func(io.Writer) error, op
 		}
 	}
 
-	if err := c.load(ctx, dump, options...); err != nil {
+	restoreLimits, err := c.raiseLimits(ctx)
+	if err != nil {
+		return err
+	}
+	defer restoreLimits()
+
+	c.Meter.Begin("loading "+s.ServerName, 0, progress.Bytes)
+	if err := load(); err != nil {
 		return err
 	}
 
@@ -74,19 +85,42 @@ func (s *Server) dropDatabase(ctx context.Context, name string) error {
 	return err
 }
 
-const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_bin_trust_function_creators trust, " +
-	"@@global.innodb_default_row_format format"
+// maxLoaders is how many large tables are loaded at once.
+const maxLoaders = 4
 
-// load runs the SQL that dump writes on the local server, outside the binary log.
-func (c *Cloner) load(ctx context.Context, dump func(io.Writer) error, options ...string) error {
-	c.Meter.Begin("loading "+c.Local.ServerName, 0, progress.Bytes)
+// loadParts loads a dump phase by phase. Each table gets only one session, so its rows keep their order, and can't deadlock.
+func (c *Cloner) loadParts(ctx context.Context, s *spool) error {
+	c.Meter.Set(0, s.size())
+	load := func(ctx context.Context, parts ...part) error {
+		return c.runLoader(ctx, func(w io.Writer) error { return decompress(w, io.TeeReader(s.open(parts...), c.Meter)) })
+	}
 
-	restoreLimits, err := c.raiseLimits(ctx)
-	if err != nil {
+	tables := s.partsOf(phaseRows)
+	if len(tables) < 2 {
+		return load(ctx, s.parts...)
+	}
+
+	if err := load(ctx, s.partsOf(phaseFirst)...); err != nil {
 		return err
 	}
-	defer restoreLimits()
 
+	// The largest table begins first, or it would still be loading long after the others.
+	slices.SortFunc(tables, func(a, b part) int { return cmp.Compare(b.size, a.size) })
+
+	loaders, loading := errgroup.WithContext(ctx)
+	loaders.SetLimit(min(maxLoaders, runtime.GOMAXPROCS(0)))
+	for _, rows := range tables {
+		loaders.Go(func() error { return load(loading, rows) })
+	}
+	if err := loaders.Wait(); err != nil {
+		return err
+	}
+
+	return load(ctx, s.partsOf(phaseLast)...)
+}
+
+// runLoader runs the SQL that dump writes in a session of the local server, outside the binary log.
+func (c *Cloner) runLoader(ctx context.Context, dump func(io.Writer) error, options ...string) error {
 	// When one end of the pipe fails, the other fails too. The context keeps the first error, which is the cause.
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)
@@ -114,6 +148,9 @@ func (c *Cloner) load(ctx context.Context, dump func(io.Writer) error, options .
 
 	return context.Cause(ctx)
 }
+
+const readLoadLimits = "SELECT @@global.max_allowed_packet bytes, @@global.log_bin_trust_function_creators trust, " +
+	"@@global.innodb_default_row_format format"
 
 // raiseLimits changes the global variables that could stop a load, and returns the function that sets them back.
 func (c *Cloner) raiseLimits(ctx context.Context) (restore func(), err error) {

@@ -34,7 +34,7 @@ func (c *Cloner) SaveOld(ctx context.Context, rescued *OldData) *OldData {
 	}
 
 	var old OldData
-	err := writeCompressed(c.journal().oldDataFile(), func(file spool) error {
+	err := writeCompressed(c.journal().oldDataFile(), func(file *spool) error {
 		return c.dump(ctx, c.Local, &old.Image, file)
 	})
 	if err != nil {
@@ -103,7 +103,7 @@ func (c *Cloner) reload(ctx context.Context, old *savedState) (lost []string, er
 
 	dump := func(w io.Writer) error {
 		if old.Rescued == "" {
-			return spool{f}.copyTo(w, c.Meter)
+			return decompress(w, metered(f, c.Meter))
 		}
 
 		_, err := io.Copy(w, metered(f, c.Meter))
@@ -113,7 +113,7 @@ func (c *Cloner) reload(ctx context.Context, old *savedState) (lost []string, er
 	c.Notify("The clone is unfinished, so %s loads its old data again.", c.Local.ServerName)
 
 	// The load goes on after an error, because the object that has stopped the clone is likely in the old data too.
-	if err := c.replaceData(ctx, dump, "--force"); err != nil {
+	if err := c.replaceData(ctx, func() error { return c.runLoader(ctx, dump, "--force") }); err != nil {
 		return nil, err
 	}
 
