@@ -187,7 +187,7 @@ var peerSlices = []slice{
 const (
 	notOnMariaDB  = "^TestSoak|MySQL|NewerReplica|Released|Generated"
 	mainOnMariaDB = "^Test(Slow)?(TakeOver|Faults|Kinds|PointInTime|RestoreThroughSQL|Drovers)$"
-	notOnMySQL    = "^TestSoak|^TestSlowDamagedTables|HungReplica|NewerReplica|Released|Generated"
+	notOnMySQL    = "^TestSoak|^TestSlowDamagedTables|BackupGivesWay|HungReplica|NewerReplica|Released|Generated"
 	mainOnMySQL   = "MySQL|^Test(Slow)?(TakeOver|PointInTime|RestoreThroughSQL|RestoreByRefill|PartialTransaction)$"
 
 	generated   = "go test -p=1 -run=^TestSlowGenerated(Clones|Restores)$ "

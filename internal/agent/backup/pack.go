@@ -124,6 +124,9 @@ func (r *run) packDatabase(ctx context.Context) (err error) {
 		}
 	}
 
+	if p.Blocked > longBlock {
+		m.Warnings.Add("the backup blocked writes for %.0f seconds: back up a replica, or convert large tables to InnoDB", p.Blocked.Seconds())
+	}
 	if p.Doubt != "" {
 		m.Notes.Add("the checksums are of the copy, and not of the live tables, because %s", p.Doubt)
 	}

@@ -8,15 +8,28 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/agent/backup/mariadb"
+	"github.com/drover-lvs/drover/internal/agent/giveway"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
 
 // maxExcluded limits how many damaged tables a backup skips. Each costs another run of mariadb-backup, and more suggest
 // a dying disk.
 const maxExcluded = 20
+
+// The pauses after a copy has given way grow, so that together they outlast a statement of some minutes.
+const (
+	maxConflicts = 5
+	firstPause   = 3 * time.Second
+	pauseFactor  = 4
+)
+
+// longBlock is how long a backup may hold up the site without a warning.
+const longBlock = 2 * time.Second
 
 // packServer stores the server's archive. mariadb-backup stops at the first corrupt page, so packServer reruns it
 // without the damaged table.
@@ -33,13 +46,8 @@ func (r *run) packServer(ctx context.Context, size int64) (p mariadb.Packed, err
 		Packing:     func() { r.step("packing the copy", progress.Bytes)(size) },
 	}
 
-	name := string(r.server.Flavor)
 	for {
-		count := r.step("backing up "+name, progress.Bytes)(size)
-		r.made.Database.Archive, err = r.repo.WriteSpooled(ctx, r.made.ID+"/"+mariadb.ArchiveName(r.server.Flavor), r.work, func(w io.Writer) (err error) {
-			p, err = job.Pack(ctx, io.MultiWriter(w, count))
-			return err
-		}, r.step("storing "+name+"'s backup", progress.Bytes))
+		p, err = r.storeBesideSite(ctx, job, size)
 
 		damage, is := errors.AsType[*mariadb.DamageError](err)
 		if !is || slices.Contains(job.Exclude, damage.File) || len(job.Exclude) == maxExcluded {
@@ -48,6 +56,50 @@ func (r *run) packServer(ctx context.Context, size int64) (p mariadb.Packed, err
 
 		job.Exclude = append(job.Exclude, damage.File)
 	}
+}
+
+// storeBesideSite is storeServer, but begins again each time that the job has given way to the site.
+func (r *run) storeBesideSite(ctx context.Context, job mariadb.Job, size int64) (mariadb.Packed, error) {
+	pause := firstPause
+	for attempt := 1; ; attempt++ {
+		p, err := r.storeServer(ctx, job, size)
+
+		conflict, gaveWay := errors.AsType[*giveway.ConflictError](err)
+		if !gaveWay {
+			return p, err
+		}
+		if attempt == maxConflicts {
+			return p, fmt.Errorf("the copy gave way %d times, because %w: %s, or back up a replica", attempt, err, adviceFor(conflict))
+		}
+
+		r.made.Notes.Add("the database's copy began again, because %v", err)
+		r.Meter.Begin("giving way to the site", 0, "")
+		if err := sleep.For(ctx, pause); err != nil {
+			return p, err
+		}
+		pause *= pauseFactor
+	}
+}
+
+func adviceFor(conflict *giveway.ConflictError) string {
+	if len(conflict.Tables) > 0 {
+		return "pause the job that rebuilds the table"
+	}
+	return "end the long statement or LOCK TABLES that is in the way (see SHOW PROCESSLIST)"
+}
+
+// storeServer runs the job once, and stores its archive.
+func (r *run) storeServer(ctx context.Context, job mariadb.Job, size int64) (p mariadb.Packed, err error) {
+	server := string(r.server.Flavor)
+	count := r.step("backing up "+server, progress.Bytes)(size)
+	pack := func(w io.Writer) (err error) {
+		p, err = job.Pack(ctx, io.MultiWriter(w, count))
+		return err
+	}
+
+	name := r.made.ID + "/" + mariadb.ArchiveName(r.server.Flavor)
+	r.made.Database.Archive, err = r.repo.WriteSpooled(ctx, name, r.work, pack, r.step("storing "+server+"'s backup", progress.Bytes))
+	return p, err
 }
 
 // noteGaps marks the backup as incomplete for each damaged table. It also warns about replication

@@ -65,11 +65,17 @@ type Job struct {
 // Run does the job. It stops the job if a query has waited too long for the job's locks, and returns a *ConflictError.
 // It also stops the job if ctx ends or the guard fails. A job that ends quickly costs no query.
 func (g Guard) Run(ctx context.Context, job Job) error {
+	var waiters queue
+	return run(ctx, job.Do, job.Stop, func() error { return waiters.check(ctx, g, job.Locks) })
+}
+
+// run calls do, and stops it as soon as check returns a reason.
+func run(ctx context.Context, do func() error, stop func(), check func() error) error {
 	done := make(chan struct{})
 	stopped := make(chan error)
-	go func() { stopped <- g.watch(ctx, job, done) }()
+	go func() { stopped <- watch(ctx, stop, check, done) }()
 
-	err := job.Do()
+	err := do()
 	close(done)
 
 	if reason := <-stopped; err != nil && reason != nil {
@@ -79,17 +85,16 @@ func (g Guard) Run(ctx context.Context, job Job) error {
 }
 
 // watch returns when done is closed, with the reason for which it has stopped the job, or nil.
-func (g Guard) watch(ctx context.Context, job Job, done <-chan struct{}) (reason error) {
+func watch(ctx context.Context, stop func(), check func() error, done <-chan struct{}) (reason error) {
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 
-	var waiters queue
 	for {
 		select {
 		case <-done:
 			// The driver only closes its connection when ctx ends, and the server would finish the statement.
 			if ctx.Err() != nil {
-				job.Stop()
+				stop()
 			}
 			return reason
 
@@ -97,12 +102,12 @@ func (g Guard) watch(ctx context.Context, job Job, done <-chan struct{}) (reason
 		}
 
 		if reason == nil {
-			reason = waiters.check(ctx, g, job.Locks)
+			reason = check()
 		}
 
-		// A KILL QUERY may arrive between two statements, so Stop is repeated.
+		// A KILL QUERY may arrive between two statements, so stop is repeated.
 		if reason != nil {
-			job.Stop()
+			stop()
 		}
 	}
 }

@@ -18,7 +18,7 @@ const waiting = ` FROM information_schema.processlist WHERE state IN (
 
 // A queue follows the sessions that wait for locks. The server tells only when their statements began.
 type queue struct {
-	since map[string]time.Time // by session ID
+	since map[uint64]time.Time // by session ID
 }
 
 // check returns a *ConflictError if a session has waited too long for the locks.
@@ -53,29 +53,42 @@ func (q *queue) check(ctx context.Context, g Guard, locks func() Locks) error {
 	return &ConflictError{Tables: append(wanted, namedIn(overdue, held.Read)...)}
 }
 
-// overdue returns the statements of all waiting sessions if one of them has waited for MaxWait.
-func (q *queue) overdue(ctx context.Context, g Guard) (statements []string, err error) {
+// update reads which sessions wait, with a query's FROM and WHERE.
+func (q *queue) update(ctx context.Context, g Guard, from string) error {
 	now := time.Now()
-	rows, err := g.query(ctx, "SELECT id id"+waiting)
-	if err != nil {
-		return nil, err
-	}
+	rows, err := g.query(ctx, "SELECT id id"+from)
 
-	since := map[string]time.Time{}
-	var longest time.Duration
+	since := map[uint64]time.Time{}
 	for _, r := range rows {
-		id := r["id"]
+		id := r.Uint("id")
 		since[id] = cmp.Or(q.since[id], now)
-		longest = max(longest, time.Since(since[id]))
 	}
 	q.since = since
 
-	if longest < MaxWait {
+	return err
+}
+
+// longestWait returns the longest wait among the sessions that match.
+func (q *queue) longestWait(match func(session uint64) bool) (longest time.Duration) {
+	for id, since := range q.since {
+		if match(id) {
+			longest = max(longest, time.Since(since))
+		}
+	}
+	return longest
+}
+
+// overdue returns the statements of all waiting sessions if one of them has waited for MaxWait.
+func (q *queue) overdue(ctx context.Context, g Guard) (statements []string, err error) {
+	if err := q.update(ctx, g, waiting); err != nil {
+		return nil, err
+	}
+	if q.longestWait(func(uint64) bool { return true }) < MaxWait {
 		return nil, nil
 	}
 
 	// Only this query reads the texts, for which MariaDB needs a temporary table on disk.
-	rows, err = g.query(ctx, "SELECT DISTINCT LEFT(info, 500) text"+waiting)
+	rows, err := g.query(ctx, "SELECT DISTINCT LEFT(info, 500) text"+waiting)
 	for _, r := range rows {
 		statements = append(statements, r["text"])
 	}

@@ -57,7 +57,7 @@ func TestBackupProgramTriesTheAdminPort(t *testing.T) {
 		if err := os.WriteFile(folder+"/mariadb-backup", []byte(script), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := (Job{Account: withAdminPort(folder, folder), Work: folder}).run(t.Context(), io.Discard, nil); (err == nil) != works {
+		if err := (Job{Account: withAdminPort(folder, folder), Work: folder}).run(t.Context(), io.Discard, &stages{}); (err == nil) != works {
 			t.Errorf("%s: got %v", complaint, err)
 		}
 	}

@@ -43,6 +43,7 @@ type Packed struct {
 	Moment
 	Settings       *Settings
 	FromLSN, ToLSN uint64         // MariaDB: the range of InnoDB's changes
+	Blocked        time.Duration  // for how long the global lock has held up the site
 	Blocks         *blocks.Hashes // MySQL: the state of the files
 	Doubt          string         // MySQL: why the checksums are of the copy, and not of the live server
 }
@@ -57,8 +58,7 @@ func ArchiveName(f flavor.Flavor) string {
 }
 
 // Pack writes the server's archive. MariaDB blocks commits near the end, so w must not stall. The
-// error may be ErrRenamed or a
-// *DamageError.
+// error may be ErrRenamed, a *DamageError or a *giveway.ConflictError.
 func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 	c, err := j.Account.Connect(ctx)
 	if err != nil {
@@ -84,7 +84,8 @@ func (mariaDialect) pack(ctx context.Context, j Job, c *Conn, w io.Writer, p *Pa
 	}
 
 	frozen := errors.New("mariadb-backup never sent BACKUP STAGE END: expected MariaDB 10.6 or later")
-	if err := j.run(ctx, w, func() { frozen = p.freeze(ctx, c, j.Data, j.Exclude) }); err != nil {
+	s := &stages{data: j.Data, beforeEnd: func() { frozen = p.freeze(ctx, c, j.Data, j.Exclude) }}
+	if p.Blocked, err = j.runBesideSite(ctx, w, s); err != nil {
 		return err
 	}
 
@@ -122,24 +123,24 @@ END`
 type connectError struct{ error }
 
 // run runs mariadb-backup. That needs a connection of its own, and ours may have been the last one at the socket.
-func (j Job) run(ctx context.Context, w io.Writer, locked func()) error {
+func (j Job) run(ctx context.Context, w io.Writer, s *stages) error {
 	password, err := j.Account.password()
 	if err != nil {
 		return err
 	}
 
 	local := sqlconn.Login{Network: "unix", Address: j.Account.Socket, User: j.Account.User, Password: password}
-	err = j.runAs(ctx, local, w, locked)
+	err = j.runAs(ctx, local, w, s)
 	if _, failed := errors.AsType[connectError](err); failed {
 		if l, ok := j.Account.adminLogin(); ok {
-			return j.runAs(ctx, l, w, locked)
+			return j.runAs(ctx, l, w, s)
 		}
 	}
 
 	return err
 }
 
-func (j Job) runAs(ctx context.Context, l sqlconn.Login, w io.Writer, locked func()) error {
+func (j Job) runAs(ctx context.Context, l sqlconn.Login, w io.Writer, s *stages) error {
 	work, err := os.Open(j.Work)
 	if err != nil {
 		return err
@@ -147,7 +148,7 @@ func (j Job) runAs(ctx context.Context, l sqlconn.Login, w io.Writer, locked fun
 	defer work.Close()
 
 	socket := socketIn(work, "relay")
-	stop, err := relay(ctx, socket, l, locked)
+	stop, err := relay(ctx, socket, l, s.onQuery)
 	if err != nil {
 		return err
 	}
@@ -166,7 +167,7 @@ func (j Job) runAs(ctx context.Context, l sqlconn.Login, w io.Writer, locked fun
 	cmd.Stdout = w
 	cmd.Env = append(cmd.Env, "MYSQL_PWD="+l.Password)
 	renames := &watcher{text: ".ren\n"} // mariadb-backup logs such a file for each renamed table
-	cmd.Stderr = io.MultiWriter(cmd.Stderr, renames)
+	cmd.Stderr = io.MultiWriter(cmd.Stderr, renames, s)
 
 	started := time.Now()
 	err = completed(cmd)

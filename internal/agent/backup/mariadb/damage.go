@@ -38,8 +38,7 @@ func explainFailure(log, data string, started time.Time, err error) error {
 	renamed := fmt.Errorf("%w; perhaps %w", err, ErrRenamed)
 	if match := damagedFile.FindStringSubmatch(log); match != nil {
 		path := strings.Join(match[1:], "")
-		name, _, _ := strings.Cut(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)), "#")
-		database := filepath.Base(filepath.Dir(path))
+		database, name := tableOfFile(path)
 		_, missing := os.Stat(filepath.Join(data, database))
 		if missing == nil && database != "." && database != "mysql" {
 			file := database + "/" + name
@@ -55,6 +54,12 @@ func explainFailure(log, data string, started time.Time, err error) error {
 	}
 
 	return err
+}
+
+// tableOfFile returns the names in the path of a table's file, without partition and extension.
+func tableOfFile(path string) (database, name string) {
+	name, _, _ = strings.Cut(strings.TrimSuffix(filepath.Base(path), filepath.Ext(path)), "#")
+	return filepath.Base(filepath.Dir(path)), name
 }
 
 // moved reports whether a table was renamed, rebuilt or dropped since a moment. The server moves

@@ -3,6 +3,7 @@ package mariadb
 import (
 	"context"
 	"errors"
+	"io"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/giveway"
@@ -15,6 +16,32 @@ const (
 	// conflictPause lets the queries run that have queued behind a checksum.
 	conflictPause = 2 * time.Second
 )
+
+// runBesideSite is run with a guard. It returns the longest wait of the site's queries for the backup lock.
+func (j Job) runBesideSite(ctx context.Context, w io.Writer, s *stages) (time.Duration, error) {
+	watcher, err := j.Account.Connect(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer watcher.Close()
+
+	running, cancel := context.WithCancel(ctx)
+	defer cancel()
+
+	guard := giveway.Guard(watcher.rows)
+	return guard.RunBackup(ctx, giveway.BackupJob{
+		Do:   func() error { return j.run(running, w, s) },
+		Lock: s.currentLock,
+		Stop: func() {
+			cancel()
+
+			// A session that waits for a lock needs a second to notice that its client is gone.
+			if session := s.currentLock().Session; session != 0 {
+				guard.Kill(ctx, session)
+			}
+		},
+	})
+}
 
 // noteBesideSite is note for the live server, where a long checksum must not hold up an ALTER and the queries behind it.
 func (m *Moment) noteBesideSite(ctx context.Context, j Job, c *Conn) error {

@@ -25,8 +25,9 @@ type cloning struct {
 	cloned   time.Time
 	damaged  []string // the tables whose files were taken out of the copy
 
-	snapshot Moment // zero if the server could not be locked
-	doubt    string // why the copy can't be rolled forward to the snapshot
+	snapshot Moment        // zero if the server could not be locked
+	blocked  time.Duration // for how long the server was locked
+	doubt    string        // why the copy can't be rolled forward to the snapshot
 }
 
 func (mysqlDialect) pack(ctx context.Context, j Job, c *Conn, w io.Writer, p *Packed) (err error) {
@@ -64,6 +65,8 @@ func (mysqlDialect) pack(ctx context.Context, j Job, c *Conn, w io.Writer, p *Pa
 	if err := k.finishCopy(ctx, p); err != nil {
 		return err
 	}
+
+	p.Blocked = k.blocked
 
 	j.Packing()
 	p.Blocks, err = blocks.Pack(ctx, w, k.data, j.Base)

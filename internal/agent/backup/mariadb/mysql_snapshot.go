@@ -37,6 +37,9 @@ func (k *cloning) noteLive(ctx context.Context) error {
 	if err := c.exec(ctx, "UNLOCK TABLES"); err != nil {
 		return err
 	}
+	if !k.server.Replica {
+		k.blocked = time.Since(k.snapshot.Time)
+	}
 
 	for _, file := range k.damaged {
 		if !slices.ContainsFunc(k.snapshot.Tables, func(t Table) bool { return t.file == file }) {

@@ -1,22 +1,28 @@
 package mariadb
 
 import (
+	"bytes"
 	"context"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"net"
 	"os"
+	"strings"
 	"sync"
 
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
-// unlock is the COM_QUERY with which mariadb-backup lets the site commit again.
-const unlock = "\x03BACKUP STAGE END"
+// comQuery begins a packet that has a statement.
+const comQuery = "\x03"
 
-// relay proxies mariadb-backup's connections to the server, and calls locked just before it forwards the unlock query.
-// At that point the backup is complete and commits are still blocked. mariadb-backup has no hook for that moment.
-func relay(ctx context.Context, listen string, server sqlconn.Login, locked func()) (stop func(), err error) {
+// A queryFunc takes a statement with the CONNECTION_ID of its session.
+type queryFunc func(session uint64, query string)
+
+// relay proxies mariadb-backup's connections to the server, and calls onQuery just before it forwards a statement.
+// mariadb-backup has no hook for the moments at which it locks and unlocks the server.
+func relay(ctx context.Context, listen string, server sqlconn.Login, onQuery queryFunc) (stop func(), err error) {
 	l, err := net.Listen("unix", listen)
 	if err != nil {
 		return nil, err
@@ -30,7 +36,7 @@ func relay(ctx context.Context, listen string, server sqlconn.Login, locked func
 			if err != nil {
 				return
 			}
-			group.Go(func() { relayOne(ctx, client, server, locked) })
+			group.Go(func() { relayOne(ctx, client, server, onQuery) })
 		}
 	})
 
@@ -42,7 +48,7 @@ func relay(ctx context.Context, listen string, server sqlconn.Login, locked func
 }
 
 // relayOne proxies one connection. It reports no errors: mariadb-backup does, when its connection closes.
-func relayOne(ctx context.Context, client net.Conn, to sqlconn.Login, locked func()) {
+func relayOne(ctx context.Context, client net.Conn, to sqlconn.Login, onQuery queryFunc) {
 	defer client.Close()
 
 	plain, err := net.Dial(to.Network, to.Address)
@@ -52,7 +58,13 @@ func relayOne(ctx context.Context, client net.Conn, to sqlconn.Login, locked fun
 	defer plain.Close()
 	defer context.AfterFunc(ctx, func() { plain.Close() })()
 
-	server, err := relayGreeting(client, plain, to.Network == "tcp")
+	greeting, err := readPacket(plain)
+	if err != nil {
+		return
+	}
+	session := connectionID(greeting[headerSize:])
+
+	server, err := relayGreeting(client, plain, greeting, to.Network == "tcp")
 	if err != nil {
 		return
 	}
@@ -67,8 +79,8 @@ func relayOne(ctx context.Context, client net.Conn, to sqlconn.Login, locked fun
 		if err != nil {
 			return
 		}
-		if string(packet[4:]) == unlock {
-			locked()
+		if query, is := strings.CutPrefix(string(packet[headerSize:]), comQuery); is {
+			onQuery(session, query)
 		}
 
 		if _, err := server.Write(packet); err != nil {
@@ -77,15 +89,24 @@ func relayOne(ctx context.Context, client net.Conn, to sqlconn.Login, locked fun
 	}
 }
 
+// connectionID returns the number that follows the version in a server's greeting.
+func connectionID(greeting []byte) uint64 {
+	_, rest, _ := bytes.Cut(greeting, []byte{0})
+	if len(rest) < 4 {
+		return 0
+	}
+	return uint64(binary.LittleEndian.Uint32(rest))
+}
+
 // readPacket returns a packet with its header: three bytes of length, and a sequence number.
 func readPacket(r io.Reader) ([]byte, error) {
-	packet := make([]byte, 4)
+	packet := make([]byte, headerSize)
 	if _, err := io.ReadFull(r, packet); err != nil {
 		return nil, err
 	}
 
 	packet = append(packet, make([]byte, int(packet[0])|int(packet[1])<<8|int(packet[2])<<16)...)
-	_, err := io.ReadFull(r, packet[4:])
+	_, err := io.ReadFull(r, packet[headerSize:])
 	return packet, err
 }
 

@@ -19,12 +19,7 @@ const (
 
 // relayGreeting passes the server's greeting on, and returns the connection for all that follows. With encrypt, that
 // connection has TLS if the server offers it.
-func relayGreeting(client, server net.Conn, encrypt bool) (net.Conn, error) {
-	greeting, err := readPacket(server)
-	if err != nil {
-		return nil, err
-	}
-
+func relayGreeting(client, server net.Conn, greeting []byte, encrypt bool) (net.Conn, error) {
 	offered := hideTLS(greeting[headerSize:])
 	if _, err := client.Write(greeting); err != nil || !offered || !encrypt {
 		return server, err

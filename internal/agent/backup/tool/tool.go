@@ -75,7 +75,7 @@ func (c *Cmd) Log() string { return string(c.log) }
 
 var (
 	noSpace = lazy.Compile(`No space left on device|error 28\b|Wrote only \d+ of`)
-	trouble = lazy.Compile(`(?i)\berror\b|failed|cannot|can't|denied`)
+	trouble = lazy.Compile(`(?i)\berror\b|failed|cannot|can't|denied|only able to`)
 	stamp   = lazy.Compile(`^(\[\d+\] )?\d{4}-\d\d-\d\d( +|T)[\d:.]+Z? (\d+ )?`)
 )
 
