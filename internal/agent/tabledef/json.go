@@ -14,24 +14,27 @@ import (
 
 // MySQL's JSON can hold dates, times and DECIMALs. Its text shows them as plain strings and numbers.
 
-// JSONTypes returns the SQL that finds such values in a column of MySQL's type JSON. Its result is NULL, or an object with
-// their types by position: first count the members of all objects, and then the elements of all arrays.
-func JSONTypes(column string) string {
-	// The search is slow, so most documents skip it. A DECIMAL without a fraction shows only in the size. No expression
-	// gives a TIMESTAMP, so that type counts as DATETIME. MySQL garbles a TIME of a day or more on its way into JSON, so
-	// such a value must stay a string.
-	return fmt.Sprintf(`IF(LENGTH(%[1]s) < 65536 AND %[1]s NOT RLIKE '[0-9][-.:][0-9]'
-			AND JSON_STORAGE_SIZE(%[1]s)=JSON_STORAGE_SIZE(CAST(%[1]s AS CHAR)), NULL,
-		(SELECT JSON_OBJECTAGG(drover_place, REPLACE(JSON_TYPE(drover_value), 'TIMESTAMP', 'DATETIME'))
-			FROM JSON_TABLE(JSON_EXTRACT(JSON_ARRAY(%[1]s), '$**.*', '$**[*]'), '$[*]'
-				COLUMNS (drover_place FOR ORDINALITY, drover_value JSON PATH '$')) drover_values
-			WHERE JSON_TYPE(drover_value) IN ('DECIMAL', 'DATE', 'DATETIME', 'TIMESTAMP')
-				OR JSON_TYPE(drover_value)='TIME' AND drover_value RLIKE '^"-?([01][0-9]|2[0-3]):'))`, column)
+// jsonTypes returns the SQL that finds such values in a column of MySQL's type JSON. Its result is NULL, or an object with
+// their types by position. The document itself is at 0. The members of all objects count up from there, and the elements
+// of all arrays count down.
+func jsonTypes(column string) string {
+	// JSON_TABLE must search the column itself. JSON_EXTRACT takes quadratic time for these paths, and ignores KILL.
+	//
+	// No expression gives a TIMESTAMP, so that type counts as DATETIME. MySQL garbles a TIME of a day or more on its way
+	// into JSON, so such a value must stay a string.
+	const value = "COALESCE(drover_document, drover_member, drover_element)"
+	return fmt.Sprintf(`(SELECT JSON_OBJECTAGG(COALESCE(drover_up, -drover_down, 0), REPLACE(JSON_TYPE(%[2]s), 'TIMESTAMP', 'DATETIME'))
+		FROM JSON_TABLE(%[1]s, '$' COLUMNS (
+			NESTED PATH '$' COLUMNS (drover_document JSON PATH '$'),
+			NESTED PATH '$**.*' COLUMNS (drover_up FOR ORDINALITY, drover_member JSON PATH '$'),
+			NESTED PATH '$**[*]' COLUMNS (drover_down FOR ORDINALITY, drover_element JSON PATH '$'))) drover_values
+		WHERE JSON_TYPE(%[2]s) IN ('DECIMAL', 'DATE', 'DATETIME', 'TIMESTAMP')
+			OR JSON_TYPE(%[2]s)='TIME' AND %[2]s RLIKE '^"-?([01][0-9]|2[0-3]):')`, column, value)
 }
 
-// ReadJSON returns the SQL that reads a column of MySQL's type JSON: its text, and its JSONTypes in a second line if it has any.
+// ReadJSON returns the SQL that reads a column of MySQL's type JSON: its text, and its jsonTypes in a second line if it has any.
 func ReadJSON(column string) string {
-	return fmt.Sprintf(`IFNULL(CONCAT(%[1]s, '\n', %s), %[1]s)`, column, JSONTypes(column))
+	return fmt.Sprintf(`IFNULL(CONCAT(%[1]s, '\n', %s), %[1]s)`, column, jsonTypes(column))
 }
 
 // longDouble matches a number whose last digit MySQL's JSON parser may miss. Its SQL parser is exact.
@@ -51,30 +54,15 @@ func JSON(value string) string {
 		return ""
 	}
 
-	b := jsonBuilder{elements: countMembers(document)}
+	var b jsonBuilder
 	if err := json.Unmarshal([]byte(cmp.Or(typeList, "{}")), &b.types); err != nil {
 		return ""
 	}
 
-	return "JSON_EXTRACT(" + b.array([]any{document}) + ", '$[0]')"
+	return "JSON_EXTRACT(JSON_ARRAY(" + b.value(document, 0) + "), '$[0]')"
 }
 
-func countMembers(value any) (count int) {
-	switch v := value.(type) {
-	case map[string]any:
-		for _, member := range v {
-			count += 1 + countMembers(member)
-		}
-	case []any:
-		for _, element := range v {
-			count += countMembers(element)
-		}
-	}
-
-	return count
-}
-
-// A jsonBuilder turns a document into SQL. It numbers the values as JSONTypes does: all values of an object or an array
+// A jsonBuilder turns a document into SQL. It numbers the values as jsonTypes does: all values of an object or an array
 // come before the values inside them.
 type jsonBuilder struct {
 	types             map[int]string
@@ -112,12 +100,12 @@ func (b *jsonBuilder) object(members map[string]any) string {
 }
 
 func (b *jsonBuilder) array(elements []any) string {
-	first := b.elements + 1
-	b.elements += len(elements)
+	first := b.elements - 1
+	b.elements -= len(elements)
 
 	var parts []string
 	for i, element := range elements {
-		parts = append(parts, b.value(element, first+i))
+		parts = append(parts, b.value(element, first-i))
 	}
 	return "JSON_ARRAY(" + strings.Join(parts, ",") + ")"
 }
