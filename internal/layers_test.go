@@ -138,7 +138,7 @@ var layers = []layer{
 	}},
 
 	{"agent/wire", []string{"text/progress", "net/control", "net/remote", "daemon/status"}},
-	{"agent/giveway", []string{"net/sqlconn"}},
+	{"agent/giveway", []string{"sys/sleep", "net/sqlconn"}},
 	{"agent/tabledef", []string{"net/sqlconn"}},
 	{"agent/realserver", agentPart("sys/namespace", "sys/sleep", "lvs", "lvs/firewall", "text/shell", "datapath/pins", "datapath/loader", "doctor")},
 	{"agent/checkup", agentPart("daemon/status", "daemon/problem", "doctor", "agent/realserver", "lvs", "lvs/firewall")},

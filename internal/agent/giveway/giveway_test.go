@@ -17,6 +17,7 @@ import (
 // A site is a server on which a statement begins to wait after one second. test/mariadb tries real servers.
 type site struct {
 	statement string
+	state     string
 	table     string        // of which the statement wants an exclusive lock
 	every     time.Duration // another session takes the waiter's place this often
 	fails     string        // a query with this text loses the connection
@@ -39,7 +40,7 @@ func (s *site) query(ctx context.Context, query string) ([]sqlconn.Row, error) {
 		if s.every > 0 {
 			id = int(passed / s.every)
 		}
-		return []sqlconn.Row{{"id": fmt.Sprint(id), "text": s.statement}}, nil
+		return []sqlconn.Row{{"id": fmt.Sprint(id), "state": s.state, "text": s.statement}}, nil
 	case strings.Contains(query, "`"+s.table+"`"):
 		return nil, &mysql.MySQLError{Number: sqlconn.CodeLockWait}
 	case strings.Contains(query, "`dropped`"):
@@ -84,6 +85,7 @@ func TestRun(t *testing.T) {
 		"table is not named":     {site{statement: "DROP DATABASE shop", table: "cache"}, pinned, named},
 		"short waits":            {site{statement: "TRUNCATE cache", table: "cache", every: time.Second}, pinned, finishes},
 		"wait for another lock":  {site{statement: "TRUNCATE cache2", table: "cache2"}, pinned, finishes},
+		"database":               {site{statement: "ALTER DATABASE CHARSET ascii", state: "Waiting for schema metadata lock"}, pinned, unnamed},
 		"write":                  {site{statement: "DELETE FROM cache"}, Locks{Read: tables}, named},
 		"write by a trigger":     {site{statement: "DELETE FROM carts"}, Locks{Read: tables}, unnamed},
 		"global lock":            {site{statement: "COMMIT"}, Locks{Global: true}, unnamed},

@@ -12,9 +12,11 @@ import (
 )
 
 // waiting selects the sessions that wait for a lock of the server, as opposed to a row lock of InnoDB.
+//
+// A replica's applier does not count at a global lock, because no reader queues behind it there.
 const waiting = ` FROM information_schema.processlist WHERE state IN (
-	'Waiting for table metadata lock', 'Waiting for table level lock', 'Waiting for table flush',
-	'Waiting for backup lock', 'Waiting for global read lock', 'Waiting for commit lock')`
+	'Waiting for table metadata lock', 'Waiting for schema metadata lock', 'Waiting for table level lock', 'Waiting for table flush')
+	OR user<>'system user' AND state IN ('Waiting for backup lock', 'Waiting for global read lock', 'Waiting for commit lock')`
 
 // A queue follows the sessions that wait for locks. The server tells only when their statements began.
 type queue struct {
@@ -31,8 +33,9 @@ func (q *queue) check(ctx context.Context, g Guard, locks func() Locks) error {
 		return nil
 	}
 
+	// On MySQL, opening a table may lock its database too. No probe shows that.
 	held := locks()
-	if held.Global {
+	if held.Global || slices.ContainsFunc(overdue, waitsForDatabase) {
 		return &ConflictError{}
 	}
 
@@ -51,6 +54,10 @@ func (q *queue) check(ctx context.Context, g Guard, locks func() Locks) error {
 	}
 
 	return &ConflictError{Tables: append(wanted, namedIn(overdue, held.Read)...)}
+}
+
+func waitsForDatabase(waiter sqlconn.Row) bool {
+	return waiter["state"] == "Waiting for schema metadata lock"
 }
 
 // update reads which sessions wait, with a query's FROM and WHERE.
@@ -78,8 +85,8 @@ func (q *queue) longestWait(match func(session uint64) bool) (longest time.Durat
 	return longest
 }
 
-// overdue returns the statements of all waiting sessions if one of them has waited for MaxWait.
-func (q *queue) overdue(ctx context.Context, g Guard) (statements []string, err error) {
+// overdue returns the state and the text of all waiting sessions if one of them has waited for MaxWait.
+func (q *queue) overdue(ctx context.Context, g Guard) ([]sqlconn.Row, error) {
 	if err := q.update(ctx, g, waiting); err != nil {
 		return nil, err
 	}
@@ -88,17 +95,12 @@ func (q *queue) overdue(ctx context.Context, g Guard) (statements []string, err 
 	}
 
 	// Only this query reads the texts, for which MariaDB needs a temporary table on disk.
-	rows, err := g.query(ctx, "SELECT DISTINCT LEFT(info, 500) text"+waiting)
-	for _, r := range rows {
-		statements = append(statements, r["text"])
-	}
-
-	return statements, err
+	return g.query(ctx, "SELECT DISTINCT state state, LEFT(info, 500) text"+waiting)
 }
 
 // wanted returns the tables for which some session wants an exclusive lock. It tries the tables that the statements name
 // first, because there may be thousands of others.
-func (g Guard) wanted(ctx context.Context, tables []Table, statements []string) (wanted []Table, err error) {
+func (g Guard) wanted(ctx context.Context, tables []Table, statements []sqlconn.Row) (wanted []Table, err error) {
 	for _, candidates := range [][]Table{namedIn(statements, tables), tables} {
 		for _, t := range candidates {
 			// A new reader queues behind that session. MySQL's lock_wait_timeout is at least a second.
@@ -126,7 +128,12 @@ func (g Guard) wanted(ctx context.Context, tables []Table, statements []string) 
 const maxWanted = 4
 
 // namedIn returns the tables whose names occur in the statements.
-func namedIn(statements []string, tables []Table) []Table {
-	text := strings.Join(statements, "\n")
+func namedIn(statements []sqlconn.Row, tables []Table) []Table {
+	var texts []string
+	for _, s := range statements {
+		texts = append(texts, s["text"])
+	}
+
+	text := strings.Join(texts, "\n")
 	return slices.DeleteFunc(slices.Clone(tables), func(t Table) bool { return !strings.Contains(text, t.Name) })
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/giveway"
 	"github.com/drover-lvs/drover/internal/net/gtid"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
@@ -67,18 +68,15 @@ func (k *cloning) noteLive(ctx context.Context) error {
 // lockWait is how long lockAll looks for a good moment.
 const lockWait = 20 * time.Second
 
-// lockAll blocks all writes, and reports whether that worked. The lock waits for running
-// statements, and the site then waits for the lock. So lockAll does not try while a statement has
-// run for over a second.
+// lockAll blocks all writes, and reports whether that worked.
 func (c *Conn) lockAll(ctx context.Context) (bool, error) {
 	if err := c.exec(ctx, "SET lock_wait_timeout=1"); err != nil {
 		return false, err
 	}
 
 	for end := time.Now().Add(lockWait); time.Now().Before(end); {
-		long, err := c.row(ctx, `SELECT id FROM information_schema.processlist WHERE command IN ('Query', 'Execute') AND time>1
-			AND info IS NOT NULL AND user<>'system user' AND state<>'User lock' AND id<>CONNECTION_ID()`)
-		if err == nil && long == nil {
+		quiet, err := giveway.Guard(c.rows).AwaitLull(ctx)
+		if quiet {
 			err = c.exec(ctx, "FLUSH NO_WRITE_TO_BINLOG TABLES WITH READ LOCK")
 			if err == nil {
 				return true, nil
