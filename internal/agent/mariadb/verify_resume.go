@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/compare"
@@ -29,15 +30,18 @@ type checkpoint struct {
 	Saved   time.Time         `json:"saved"`
 	Tables  compare.Bookmarks `json:"tables"`
 
-	path string
+	path     string
+	replicas []*compare.Replica // that take part
 }
 
 // newCheckpoint returns an empty checkpoint for a comparison with the primary p.
 func (c *Cluster) newCheckpoint(p *server, live *compare.Live) *checkpoint {
-	var replicas []string
+	var names []string
+	var replicas []*compare.Replica
 	for i, s := range c.servers.without(p) {
-		if live.Replicas[i].Err == nil {
-			replicas = append(replicas, s.Name)
+		if r := live.Replicas[i]; r.Err == nil {
+			names = append(names, s.Name)
+			replicas = append(replicas, r)
 		}
 	}
 
@@ -45,12 +49,13 @@ func (c *Cluster) newCheckpoint(p *server, live *compare.Live) *checkpoint {
 	differing := topology.EncodeNote(verifiedIn(&p.Record).Differing)
 
 	return &checkpoint{
-		Format:  checkpointFormat,
-		Servers: fmt.Sprintln(p.Name, p.Record.Epoch, replicas, differing),
-		Began:   time.Now(),
-		Saved:   time.Now(),
-		Tables:  compare.Bookmarks{},
-		path:    filepath.Join(c.config.RescueFolder, c.self.Name+"-verify.json"),
+		Format:   checkpointFormat,
+		Servers:  fmt.Sprintln(p.Name, p.Record.Epoch, names, differing),
+		Began:    time.Now(),
+		Saved:    time.Now(),
+		Tables:   compare.Bookmarks{},
+		path:     filepath.Join(c.config.RescueFolder, c.self.Name+"-verify.json"),
+		replicas: replicas,
 	}
 }
 
@@ -86,9 +91,14 @@ func (cp *checkpoint) save() {
 	_ = atomicfile.Fill(cp.path, 0o600, func(w io.Writer) error { return json.NewEncoder(w).Encode(cp) })
 }
 
-// close keeps the checkpoint only if the comparison has ended early, with an error.
+// close keeps the checkpoint only if the comparison has ended early: with an error, or for one of its replicas.
 func (cp *checkpoint) close(cause error) {
-	if cause != nil && len(cp.Tables) > 0 {
+	if len(cp.replicas) == 0 { // Nothing was compared, so an earlier checkpoint stays.
+		return
+	}
+
+	unfinished := cause != nil || slices.ContainsFunc(cp.replicas, func(r *compare.Replica) bool { return r.Err != nil })
+	if unfinished && len(cp.Tables) > 0 {
 		cp.save()
 	} else {
 		_ = os.Remove(cp.path)

@@ -11,9 +11,9 @@ import (
 
 func TestCheckpoint(t *testing.T) {
 	type site struct {
-		primary *server
-		replica *compare.Replica
-		saved   *checkpoint
+		primary          *server
+		replica, healthy *compare.Replica
+		saved            *checkpoint
 	}
 
 	for _, c := range []struct {
@@ -24,16 +24,25 @@ func TestCheckpoint(t *testing.T) {
 		{"killed", func(site) {}, true},
 		{"interrupted", func(s site) { s.saved.close(io.EOF) }, true},
 		{"finished", func(s site) { s.saved.close(nil) }, false},
+		{"a replica has left", func(s site) {
+			s.healthy.Err = io.EOF
+			s.saved.close(nil)
+			s.healthy.Err = nil
+		}, true},
+		{"no replica took part", func(s site) {
+			s.saved.replicas = nil
+			s.saved.close(nil)
+		}, true},
 		{"too old", func(site) { time.Sleep(checkpointLife + time.Second) }, false},
 		{"a failover", func(s site) { s.primary.Record.Epoch++ }, false},
 		{"a replica is back", func(s site) { s.replica.Err = nil }, false},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s := site{primary: newServer(Member{Name: "db1"}), replica: &compare.Replica{Err: io.EOF}}
-			live := &compare.Live{Replicas: []*compare.Replica{s.replica}}
+			s := site{primary: newServer(Member{Name: "db1"}), replica: &compare.Replica{Err: io.EOF}, healthy: &compare.Replica{}}
+			live := &compare.Live{Replicas: []*compare.Replica{s.replica, s.healthy}}
 			cluster := Cluster{
 				config:  Config{RescueFolder: t.TempDir() + "/new"},
-				servers: servers{s.primary, newServer(Member{Name: "db2"})},
+				servers: servers{s.primary, newServer(Member{Name: "db2"}), newServer(Member{Name: "db3"})},
 				self:    s.primary,
 			}
 

@@ -98,3 +98,12 @@ func TestComparisonGoesOnAtItsBookmarks(t *testing.T) {
 		}
 	}
 }
+
+func TestBookmarkOfAReplacedTable(t *testing.T) {
+	reset(t, "CREATE TABLE t SELECT 1 n")
+	run(t, "DELETE FROM t", copied)
+
+	l, _ := newLive(t)
+	l.Earlier = Bookmarks{"`d`.`t`": {Done: true, Created: "2020-01-01 00:00:00"}}
+	want(t, l, "table d.t has 0 rows instead of 1")
+}

@@ -53,6 +53,9 @@ func (c column) ordered(first bool) bool {
 	const exactBits = 52 // a server may compare a SET as a DOUBLE
 
 	switch c.dataType {
+	case "char":
+		// MariaDB pads such values in the index, but not in a condition. The chunks would miss the rows where both disagree.
+		return !c.noPad
 	case "enum":
 		return c.listedValues() > 0 || !first
 	case "set":

@@ -31,9 +31,10 @@ type Live struct {
 	// Current is the table that Run is comparing. A session may give way on it, with a *giveway.ConflictError.
 	Current giveway.Table
 
-	held  time.Duration // the last lock
-	began []*Replica    // those without an error at the start
-	left  estimate
+	held    time.Duration // the last lock
+	began   []*Replica    // those without an error at the start
+	left    estimate
+	created map[Object]string // see Bookmark
 }
 
 // A Replica is one server of a comparison, and its result.
@@ -78,7 +79,7 @@ func (l *Live) Run(ctx context.Context) error {
 	}
 
 	maps.Copy(all, tables)
-	l.estimateRows(ctx, tables)
+	l.survey(ctx, tables)
 
 	for _, o := range sorted(all) {
 		l.left.begin(o)

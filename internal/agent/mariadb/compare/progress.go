@@ -11,6 +11,9 @@ type Bookmark struct {
 	Key   string `json:"key,omitempty"`   // describes the index and its columns
 	After string `json:"after,omitempty"` // the ID of the last equal row
 	Rows  int64  `json:"rows,omitempty"`  // up to there
+
+	// Created tells the table from another one that has got its name since.
+	Created string `json:"created,omitempty"`
 }
 
 // Bookmarks are by the table's quoted name.
@@ -23,6 +26,7 @@ func (b Bookmarks) of(t table) Bookmark { return b[t.sql()] }
 func (l *Live) mark(t table, b Bookmark) {
 	missed := slices.ContainsFunc(l.began, func(r *Replica) bool { return !r.pending(t.Object) })
 	if l.Reached != nil && !missed && t.engine != "MEMORY" {
+		b.Created = l.created[t.Object]
 		l.Reached(t.sql(), b)
 	}
 }
@@ -33,15 +37,29 @@ type estimate struct {
 	current, later int64
 }
 
-func (l *Live) estimateRows(ctx context.Context, tables map[Object]table) {
-	// After an error, the progress only lacks its total.
-	rows, _ := l.Primary.Query(ctx, `SELECT table_schema db, table_name name, table_rows n FROM information_schema.tables
-		WHERE table_type<>'VIEW' AND table_schema `+l.Schemas)
+// survey drops the bookmarks of tables that were replaced, and estimates the rows that are left.
+func (l *Live) survey(ctx context.Context, tables map[Object]table) {
+	// After an error, the comparison begins again, and the progress lacks its total.
+	rows, _ := l.Primary.Query(ctx, `SELECT table_schema db, table_name name, table_rows n, create_time created
+		FROM information_schema.tables WHERE table_type<>'VIEW' AND table_schema `+l.Schemas)
 
+	stored := l.Earlier
+	l.Earlier = Bookmarks{}
+	l.created = map[Object]string{}
 	l.left = estimate{tables: map[Object]int64{}}
+
 	for _, r := range rows {
 		t, compared := tables[Object{KindTable, r["db"], r["name"]}]
-		if b := l.Earlier.of(t); compared && !b.Done {
+		if !compared {
+			continue
+		}
+
+		l.created[t.Object] = r["created"]
+		if b := stored.of(t); b.Created == r["created"] {
+			l.Earlier[t.sql()] = b
+		}
+
+		if b := l.Earlier.of(t); !b.Done {
 			l.left.tables[t.Object] = max(r.Int("n")-b.Rows, 0)
 			l.left.later += l.left.tables[t.Object]
 		}

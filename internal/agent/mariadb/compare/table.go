@@ -48,6 +48,7 @@ type column struct {
 	name, dataType, charset string
 	nullable                bool
 	members                 int  // of an ENUM or SET, or a few more
+	noPad                   bool // its collation is one of MariaDB's that count trailing spaces
 	descending              bool // in a key
 }
 
@@ -57,6 +58,7 @@ func columnOf(r sqlconn.Row) column {
 		dataType: r["type"],
 		charset:  r["charset"],
 		nullable: r["nullable"] == "YES",
+		noPad:    r["nopad"] == "1",
 		members:  strings.Count(r["declared"], ",") + 1,
 	}
 }
@@ -109,7 +111,7 @@ func (t *table) rowSets(ctx context.Context, s Session) ([]rowSet, error) {
 	}
 
 	rows, err := s.Query(ctx, `SELECT column_name name, data_type type, character_set_name charset, generation_expression formula, extra extra,
-		is_nullable nullable, column_type declared
+		is_nullable nullable, column_type declared /*M! , collation_name RLIKE 'nopad|_0900_' nopad */
 		FROM information_schema.columns WHERE table_schema=? AND table_name=? ORDER BY ordinal_position`, t.Database, t.Name)
 	if err != nil {
 		return nil, err
