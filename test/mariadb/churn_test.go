@@ -65,3 +65,27 @@ func TestSlowCloneGivesWay(t *testing.T) {
 	db2.ok("rejoin", "--clone")
 	db1.healthy()
 }
+
+// The statements give up before a clone would give way, so they pass only if the clone does not hold their locks.
+func TestSlowCloneReleasesCopiedTables(t *testing.T) {
+	db1, db2 := churnSite(t)
+	db1.sql(`USE shop; CREATE TABLE polls (answer ENUM('yes', '?')); INSERT INTO polls VALUES (2);
+		CREATE TABLE twin LIKE large; INSERT INTO twin SELECT * FROM large; ANALYZE TABLE large, twin;
+		CREATE TRIGGER emptied BEFORE INSERT ON twin FOR EACH ROW SET NEW.text=''`)
+	db1.ok("verify", "shop.twin")
+
+	cloned := make(chan error, 1)
+	go func() {
+		_, err := db2.drover("rejoin", "--clone")
+		cloned <- err
+	}()
+
+	db1.await("the copy of a large table", func() bool {
+		return db1.sql("SELECT COUNT(*) FROM information_schema.processlist WHERE info LIKE 'SELECT `text` FROM%'") != "0"
+	})
+	db1.sql("SET lock_wait_timeout=1; ALTER TABLE shop.polls ADD n INT; CREATE DATABASE IF NOT EXISTS shop; SET lock_wait_timeout=DEFAULT")
+
+	db1.must(<-cloned)
+	db1.healthy()
+	db1.ok("verify")
+}

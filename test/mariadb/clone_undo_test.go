@@ -61,6 +61,8 @@ func TestSlowCloneOfAwkwardData(t *testing.T) {
 	db1.sql(`USE shop; SET time_zone='+02:00'; CREATE TABLE days (at TIMESTAMP, day CHAR(9) AS (CONCAT('0', DAY(at))) STORED);
 		INSERT INTO days (at) VALUES ('2020-01-01 01:00'); CREATE USER gone; GRANT ALL ON shop.* TO gone;
 		CREATE DEFINER=gone VIEW v AS SELECT id FROM orders; CREATE VIEW w AS SELECT id FROM v; DROP USER gone`)
+	db1.sql("USE shop; CREATE TABLE computed (n INT AS (7) STORED); INSERT INTO computed VALUES (), ()")
+	db1.sql("USE shop; SET NAMES gbk; CREATE TRIGGER named BEFORE DELETE ON days FOR EACH ROW DO '\xd5\x5c'; SET NAMES utf8mb4")
 	db1.ok("verify", "shop.orders") // not days: a replica of MariaDB 11.8 computes the column in its own time zone
 	s.must(errors.Join(os.Mkdir(db1.path("data/.cache"), 0o700), os.Mkdir(db2.path("data/lost+found"), 0o700)))
 	db2.write("data/shop/export.txt", "")

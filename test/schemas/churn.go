@@ -13,9 +13,10 @@ import (
 
 // churnTables are the small tables that a Churn changes.
 const churnTables = `CREATE DATABASE churn; USE churn;
-	CREATE TABLE cache (n INT); CREATE TABLE forms (n INT); CREATE TABLE hits (n INT) ENGINE=MyISAM;
+	CREATE TABLE cache (n INT); CREATE TABLE forms (n INT, answer ENUM('yes', '?')); CREATE TABLE hits (n INT) ENGINE=MyISAM;
 	CREATE TABLE live (n INT); CREATE TABLE staged (n INT); CREATE TABLE scratch0 (n INT);
 	CREATE TRIGGER doubled BEFORE INSERT ON live FOR EACH ROW SET NEW.n=2*NEW.n;
+	CREATE TABLE report (n INT); CREATE VIEW reported AS SELECT n FROM report;
 	CREATE VIEW cached AS SELECT n FROM cache`
 
 // churnSteps are what applications do to their tables. THIS and NEXT count the times that a step was taken.
@@ -25,6 +26,8 @@ var churnSteps = []string{
 	"ALTER TABLE forms ADD cNEXT INT DEFAULT NEXT; INSERT INTO forms (n) VALUES (THIS); ALTER TABLE forms DROP cNEXT, FORCE",
 	"INSERT INTO staged VALUES (THIS); RENAME TABLE live TO spare, staged TO live, spare TO staged",
 	"CREATE TABLE scratchNEXT (n INT); INSERT INTO scratchNEXT VALUES (NEXT); DROP TABLE scratchTHIS",
+	"DROP TABLE report; DO SLEEP(0.02); CREATE TABLE report (n INT)",
+	"CREATE DATABASE jobTHIS; CREATE VIEW jobTHIS AS SELECT THIS n; DO SLEEP(0.05); DROP VIEW jobTHIS; DROP DATABASE jobTHIS",
 }
 
 // An Application sends statements to a server until it is stopped. A statement that fails is an error of the test.

@@ -38,13 +38,13 @@ type site struct {
 }
 
 // isolate returns a configuration that reaches nothing of this machine. MariaDB's client programs
-// succeed and do nothing.
+// only read their input.
 func isolate(t *testing.T) Config {
 	folder := t.TempDir()
 	config := defaults()
 
 	for _, program := range []string{"mariadb", "mariadb-dump", "mariadb-binlog"} {
-		must.NoError(t, os.Symlink("/bin/true", filepath.Join(folder, program)))
+		must.NoError(t, os.WriteFile(filepath.Join(folder, program), []byte("#!/bin/sh\nexec /bin/cat >/dev/null\n"), 0o700))
 	}
 
 	t.Setenv("PATH", folder)

@@ -20,6 +20,10 @@ const Columns = `SELECT table_schema db, table_name tbl, column_name name, data_
 type Table struct {
 	Database, Name string
 	Query          func(ctx context.Context, query string) ([]sqlconn.Row, error)
+
+	// NoTemporary does without that table, which only MariaDB can. Once a transaction has created a temporary table there,
+	// a rollback to a savepoint releases no metadata locks.
+	NoTemporary bool
 }
 
 const quotedText = `'(?:[^'\\]|''|\\.)*'`
@@ -86,37 +90,6 @@ func (t Table) Correct(ctx context.Context, column sqlconn.Row, create string) (
 	}
 
 	return before + start + typ + between + value + rest[len(head[0]):], nil
-}
-
-// members returns the type of an ENUM or a SET with its members in hexadecimal.
-func (t Table) members(ctx context.Context, column, kind string, count int) (string, error) {
-	var numbers []string
-	for i := range count {
-		if kind == "set" {
-			numbers = append(numbers, fmt.Sprintf("(%d)", uint64(1)<<i))
-		} else {
-			numbers = append(numbers, fmt.Sprintf("(%d)", i+1))
-		}
-	}
-
-	probe := sqlconn.QuoteName(t.Database, "drover_members")
-	err := t.exec(ctx, "DROP TEMPORARY TABLE IF EXISTS "+probe, "CREATE TEMPORARY TABLE "+probe+" SELECT "+column+" m FROM "+sqlconn.QuoteName(t.Database, t.Name)+" LIMIT 0",
-		"INSERT INTO "+probe+" (m) VALUES "+strings.Join(numbers, ","))
-	if err != nil {
-		return "", err
-	}
-
-	rows, err := t.Query(ctx, "SELECT HEX(CAST(m AS BINARY)) bytes FROM "+probe+" ORDER BY m")
-	if err != nil {
-		return "", err
-	}
-
-	var all []string
-	for _, r := range rows {
-		all = append(all, "X'"+r["bytes"]+"'")
-	}
-
-	return kind + "(" + strings.Join(all, ",") + ")", t.exec(ctx, "DROP TEMPORARY TABLE "+probe)
 }
 
 func (t Table) row(ctx context.Context, query string) (sqlconn.Row, error) {

@@ -66,7 +66,7 @@ func (a *attempt) write(ctx context.Context, w *spoolWriter) error {
 	}
 	defer early.close()
 
-	if err := early.fill(func(w *spoolWriter) error { return a.writeEarlyTables(ctx, w) }); err != nil {
+	if err := early.fill(func(w *spoolWriter) error { return a.writeEarlyTables(ctx, catalog, w) }); err != nil {
 		return err
 	}
 	if a.image.Position, err = a.position(ctx); err != nil {
@@ -110,7 +110,7 @@ func (a *attempt) survey(ctx context.Context) (*Server, error) {
 }
 
 // writeEarlyTables begins the snapshot, and writes all tables but the large ones.
-func (a *attempt) writeEarlyTables(ctx context.Context, w *spoolWriter) (err error) {
+func (a *attempt) writeEarlyTables(ctx context.Context, catalog *Server, w *spoolWriter) error {
 	if err := a.begin(ctx, a.order); err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (a *attempt) writeEarlyTables(ctx context.Context, w *spoolWriter) (err err
 		return fmt.Errorf("%s %w", a.source.ServerName, errPrepared)
 	}
 
-	if a.databases, err = a.freezer.readDatabases(ctx); err != nil {
+	if err := a.readSchema(ctx, catalog); err != nil {
 		return err
 	}
 	if err := a.writeTables(ctx, w, stageFrozen); err != nil {
@@ -133,7 +133,26 @@ func (a *attempt) writeEarlyTables(ctx context.Context, w *spoolWriter) (err err
 	return a.writeTables(ctx, w, stageSlowWanted)
 }
 
-// writeObjects writes what must precede the tables, and keeps the views and events for the end.
+// readSchema reads the databases, and keeps the views for the end. Only the freeze makes both match the position.
+func (a *attempt) readSchema(ctx context.Context, catalog *Server) (err error) {
+	if a.databases, err = catalog.readDatabases(ctx); err != nil {
+		return err
+	}
+	if err := a.image.manifest.ReadSchema(ctx, catalog); err != nil {
+		return err
+	}
+
+	// A view may have lost its table since Check.
+	if a.image.exact {
+		if err := catalog.checkViews(ctx); err != nil {
+			return err
+		}
+	}
+
+	return a.writeViews(ctx, catalog, &a.last)
+}
+
+// writeObjects writes what must precede the tables, and keeps the events for the end.
 //
 // No snapshot covers these objects. They are right if they are still as they were before the snapshot began.
 func (a *attempt) writeObjects(ctx context.Context, catalog *Server, w io.Writer) error {
@@ -141,9 +160,9 @@ func (a *attempt) writeObjects(ctx context.Context, catalog *Server, w io.Writer
 		return err
 	}
 
-	err := cmp.Or(a.writeViews(ctx, catalog, &a.last), catalog.dialect().writeObjects(ctx, a, catalog, w))
+	err := catalog.dialect().writeObjects(ctx, a, catalog, w)
 
-	// A change explains other errors, such as that of a view that was dropped.
+	// A change explains other errors, such as that of a routine that was dropped.
 	return cmp.Or(a.image.manifest.CheckObjects(ctx, catalog), err)
 }
 

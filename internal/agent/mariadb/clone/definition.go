@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/tabledef"
+	"github.com/drover-lvs/drover/internal/net/flavor"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
 )
 
@@ -50,6 +51,8 @@ func (s *Server) correct(ctx context.Context, table sqlconn.Row, create string) 
 		Database: table["db"],
 		Name:     table["name"],
 		Query:    func(ctx context.Context, query string) ([]sqlconn.Row, error) { return s.Query(ctx, query) },
+
+		NoTemporary: s.Version.Flavor != flavor.MySQL,
 	}
 	for _, column := range columns {
 		if create, err = t.Correct(ctx, column, create); err != nil {

@@ -18,6 +18,8 @@ type dialect interface {
 	freeze(ctx context.Context, freezer *Server) (unfreeze string, err error)
 	// notePosition is called as soon as the reader has its snapshot. The returned function may take some seconds.
 	notePosition(ctx context.Context, freezer, reader *Server) (positionFunc, error)
+	// pinTable returns the statements that take a table's metadata lock.
+	pinTable(t table) string
 	// writeObjects writes the accounts, routines and events: to w if they must precede the tables, and else to a.last.
 	writeObjects(ctx context.Context, a *attempt, catalog *Server, w io.Writer) error
 	// rowsPreamble returns the statement that prepares a session for the rows of a dump.

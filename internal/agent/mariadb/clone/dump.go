@@ -50,8 +50,9 @@ func (c *Cloner) dump(ctx context.Context, s *Server, image *Image, into *spool)
 	}
 
 	r := retries{cloner: c, source: s, order: newOrder()}
+	try := func(w *spoolWriter) error { return c.tryDump(ctx, s, r.order, image, w) }
 	for {
-		err := into.fill(func(w *spoolWriter) error { return c.tryDump(ctx, s, r.order, image, w) })
+		err := awaitViews(ctx, func() error { return into.fill(try) })
 		if err == nil {
 			return nil
 		}
@@ -95,12 +96,24 @@ func (r *retries) prepare(ctx context.Context, failure error) error {
 	}
 
 	if r.lessons == maxLessons || r.setbacks == maxSetbacks {
-		return fmt.Errorf("the copy of %s gave way %d times, because %w: pause the job that changes it, or convert a table of another engine to InnoDB",
-			r.source.ServerName, r.lessons+r.setbacks, failure)
+		return fmt.Errorf("the copy of %s gave way %d times, because %w: %s",
+			r.source.ServerName, r.lessons+r.setbacks, failure, adviceFor(conflict))
 	}
 
 	r.cloner.Notify("The copy begins again, because %v.", failure)
 	return sleep.For(ctx, conflictPause)
+}
+
+// adviceFor says how to avoid a conflict. The conflict is nil if an object was changed.
+func adviceFor(conflict *giveway.ConflictError) string {
+	switch {
+	case conflict == nil:
+		return "pause the job that changes it"
+	case len(conflict.Tables) == 0:
+		return "pause the jobs that send DDL, or that write to tables outside InnoDB"
+	default:
+		return "pause the job that changes it, or convert a table of another engine to InnoDB"
+	}
 }
 
 func (r *retries) awaitQuietMoment(ctx context.Context) error {

@@ -39,3 +39,19 @@ func TestInserter(t *testing.T) {
 		t.Errorf("got %s, want %s", &out, want)
 	}
 }
+
+func TestInnerFirst(t *testing.T) {
+	views := []sqlconn.Row{
+		{"db": "d", "name": "z", "body": "select 'don\\'t see `d`.`a`' AS `x` from `d`.`m`"},
+		{"db": "d", "name": "a", "body": "select 1 AS `it's` from `d`.`z` where 'x'"},
+		{"db": "d", "name": "m", "body": "select `d`.`a`.`x` from `d`.`t` `a`"},
+	}
+
+	var got string
+	for _, view := range innerFirst(views) {
+		got += view["name"]
+	}
+	if got != "mza" {
+		t.Errorf("got the order %s, want mza", got)
+	}
+}

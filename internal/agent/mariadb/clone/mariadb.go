@@ -61,6 +61,8 @@ func (mariaDB) freeze(ctx context.Context, freezer *Server) (unfreeze string, er
 	return "BACKUP STAGE END", freezer.Exec(ctx, "BACKUP STAGE BLOCK_DDL")
 }
 
+func (mariaDB) pinTable(t table) string { return nameOf(t.Row).Touch() }
+
 // writeObjects copies the tables of the database mysql, which hold the accounts, and the routines and events too.
 func (mariaDB) writeObjects(ctx context.Context, _ *attempt, catalog *Server, w io.Writer) error {
 	if err := catalog.writeDefiners(ctx, w, "IDENTIFIED VIA unix_socket"); err != nil {

@@ -73,13 +73,11 @@ func (mySQL) checkDump(ctx context.Context, s *Server) error {
 
 // freeze also blocks all commits until notePosition, because MySQL does not report the position of a snapshot.
 func (mySQL) freeze(ctx context.Context, freezer *Server) (unfreeze string, err error) {
-	// The lock waits for long statements, and all other statements would queue behind it.
-	long, err := freezer.One(ctx, `SELECT COUNT(*) n FROM information_schema.processlist
-		WHERE command IN ('Query', 'Execute') AND time > 1 AND info IS NOT NULL AND state<>'User lock'`)
+	quiet, err := freezer.Guard().AwaitLull(ctx)
 	if err != nil {
 		return "", err
 	}
-	if long["n"] != "0" {
+	if !quiet {
 		return "", errBusy
 	}
 
@@ -94,6 +92,13 @@ func (mySQL) notePosition(ctx context.Context, freezer, _ *Server) (positionFunc
 
 	position := func(context.Context) (gtid.List, error) { return executed, nil }
 	return position, freezer.Do(ctx, "let commits go on", "UNLOCK TABLES")
+}
+
+// pinTable opens the table twice. The session that brings a definition into MySQL's cache also locks the database, and
+// even CREATE DATABASE IF NOT EXISTS would wait for that lock.
+func (mySQL) pinTable(t table) string {
+	touch := nameOf(t.Row).Touch()
+	return touch + "; " + t.release + "; " + touch
 }
 
 // writeSystemTables writes the accounts as one transaction, so that an interrupted load locks nobody out.

@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/giveway"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // A clone prints all definitions by itself, because mariadb-dump and mysqldump fail if any table is dropped while they run.
@@ -92,8 +93,9 @@ func innerFirst(views []sqlconn.Row) (sorted []sqlconn.Row) {
 		}
 		seen[outer] = true
 
+		body := withoutStrings(views[outer]["body"])
 		for inner, name := range names {
-			if !seen[inner] && readsTable(views[outer]["body"], name) {
+			if !seen[inner] && readsTable(body, name) {
 				place(inner)
 			}
 		}
@@ -107,6 +109,11 @@ func innerFirst(views []sqlconn.Row) (sorted []sqlconn.Row) {
 
 	return sorted
 }
+
+// nameOrString matches a quoted name, which is its group, or a string.
+var nameOrString = lazy.Compile("(`[^`]*`)|" + `(?s)'(?:[^'\\]|\\.)*'`)
+
+func withoutStrings(body string) string { return nameOrString.ReplaceAllString(body, "$1") }
 
 // readsTable reports whether a view's body has a quoted name as a whole, and not as a part of a column's name.
 func readsTable(body, name string) bool {
@@ -142,6 +149,10 @@ func (a *attempt) writeEach(ctx context.Context, s *Server, w io.Writer, objects
 	return nil
 }
 
+// overlappingCharsets have characters that end with the byte of a backslash or a backtick. The client program must know
+// such a character set to find the end of a string.
+var overlappingCharsets = []string{"big5", "cp932", "gb18030", "gbk", "sjis"}
+
 // createObject returns the SQL that creates an object with the settings that it was first created with. shown is the
 // result of SHOW CREATE, and reset is the SQL that restores the settings of the dump.
 func createObject(o, shown sqlconn.Row, in database, reset string) string {
@@ -156,8 +167,12 @@ func createObject(o, shown sqlconn.Row, in database, reset string) string {
 	// so the delimiter gets a line of its own.
 	create := cmp.Or(shown["SQL Original Statement"], shown["Create View"], shown["Create Event"],
 		shown["Create Function"], shown["Create Procedure"])
-	text := fmt.Sprintf("SET %s;\nDELIMITER ;;\n%s\n;;\nDELIMITER ;\n%s",
-		strings.Join(settings, ", "), strings.TrimRight(create, "; \t\r\n"), reset)
+	text := fmt.Sprintf("SET %s;\nDELIMITER ;;\n%s\n;;\nDELIMITER ;\n", strings.Join(settings, ", "), strings.TrimRight(create, "; \t\r\n"))
+
+	if charset := shown["character_set_client"]; slices.Contains(overlappingCharsets, charset) {
+		text = `/*!\C ` + charset + " */;\n" + text + `/*!\C utf8mb4 */;` + "\n"
+	}
+	text += reset
 
 	// The object's variables have the collation that its database had at that time.
 	db := sqlconn.QuoteName(o["db"])

@@ -1,6 +1,8 @@
 package clone
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"database/sql"
 	"fmt"
@@ -30,7 +32,8 @@ func (s *Server) writeRows(ctx context.Context, w io.Writer, table sqlconn.Row, 
 		reads = append(reads, c.read)
 	}
 
-	query := "SELECT " + strings.Join(reads, ",") + " FROM " + tableName(table)
+	// A table may have only generated columns.
+	query := "SELECT " + cmp.Or(strings.Join(reads, ","), "NULL") + " FROM " + tableName(table)
 	if table["type"] == "SYSTEM VERSIONED" {
 		query += " FOR SYSTEM_TIME ALL"
 	}
@@ -68,7 +71,7 @@ func (in *inserter) addRow(_ []string, values []sql.RawBytes) error {
 	in.rows++
 
 	in.statement = append(in.statement, '(')
-	for i, value := range values {
+	for i, value := range values[:len(in.columns)] {
 		c := &in.columns[i]
 		if emptyGeometry := c.geometry && value != nil && len(value) == 0; emptyGeometry && in.exact {
 			return fmt.Errorf("%s has an empty geometry, which no server can load: set a value where its LENGTH is 0", c.name)
@@ -96,5 +99,5 @@ func (in *inserter) flush() error {
 }
 
 func (in *inserter) withoutLastComma() []byte {
-	return in.statement[:len(in.statement)-1]
+	return bytes.TrimSuffix(in.statement, []byte{','})
 }

@@ -178,7 +178,7 @@ func (sn *snapshot) pin(ctx context.Context, tables []table) error {
 		if t.stage == stageFrozen {
 			statements = append(statements, savepoint)
 		} else {
-			statements = append(statements, savepoint+"; "+nameOf(t.Row).Touch())
+			statements = append(statements, savepoint+"; "+sn.source.dialect().pinTable(tables[i]))
 		}
 	}
 

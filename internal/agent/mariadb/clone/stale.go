@@ -2,16 +2,22 @@ package clone
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/net/sqlconn"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // A server keeps a view or a trigger whose column was dropped, but creates no such object.
+
+// errStaleView precedes the name of such a view.
+var errStaleView = errors.New("no server can load the view")
 
 // checkObjects returns an error if s has such a view or trigger. It changes the settings of the session.
 func (s *Server) checkObjects(ctx context.Context) error {
@@ -20,10 +26,26 @@ func (s *Server) checkObjects(ctx context.Context) error {
 		return err
 	}
 
-	if err := s.checkViews(ctx); err != nil {
+	if err := awaitViews(ctx, func() error { return s.checkViews(ctx) }); err != nil {
 		return err
 	}
 	return s.checkTriggers(ctx)
+}
+
+// awaitViews repeats a job that finds a stale view. The site may be between the DROP and the CREATE of the view's table.
+func awaitViews(ctx context.Context, job func() error) error {
+	const attempts = 10
+
+	for attempt := 1; ; attempt++ {
+		if err := job(); !errors.Is(err, errStaleView) || attempt == attempts {
+			return err
+		}
+
+		// A fixed pause could keep step with the site's job.
+		if err := sleep.For(ctx, rand.N(busyPause)); err != nil {
+			return err
+		}
+	}
 }
 
 // checkViews returns an error if a view names something that does not exist.
@@ -44,7 +66,7 @@ func (s *Server) checkViews(ctx context.Context) error {
 		// The definer may only lack a privilege, which stops no load. So the view's own query decides.
 		err = s.Exec(ctx, "USE "+sqlconn.QuoteName(view["db"])+"; PREPARE body FROM "+sqlconn.QuoteString(view["body"]))
 		if sqlconn.IsMissingTable(err) || sqlconn.IsError(err, sqlconn.CodeNoColumn, errNoFunction) {
-			return fmt.Errorf("no server can load the view %q (%w): on %s, correct it or drop it", nameOf(view), err, s.ServerName)
+			return fmt.Errorf("%w %q (%w): on %s, correct it or drop it", errStaleView, nameOf(view), err, s.ServerName)
 		}
 	}
 

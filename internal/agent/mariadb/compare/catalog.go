@@ -21,8 +21,7 @@ type reader func(context.Context, Session) (catalog, error)
 // name identify an object, and the other columns describe it. They leave out what replication does
 // not keep equal, such as the status of an event.
 func (sc *Scope) readers() []reader {
-	const afterViews = 2
-	return slices.Insert(sc.objectReaders(), afterViews, sc.triggers("trigger_schema "+sc.Schemas))
+	return slices.Concat(sc.schemaReaders(), []reader{sc.triggers("trigger_schema " + sc.Schemas)}, sc.objectReaders())
 }
 
 func (sc *Scope) triggers(where string) reader {
@@ -30,13 +29,19 @@ func (sc *Scope) triggers(where string) reader {
 		action_statement body, definer, sql_mode FROM information_schema.triggers WHERE ` + where)
 }
 
-// objectReaders returns the readers for the objects that belong to no table.
-func (sc *Scope) objectReaders() []reader {
-	soon := sc.Start.Add(48 * time.Hour).Format(time.DateOnly)
+// schemaReaders returns the readers for the databases and the views.
+func (sc *Scope) schemaReaders() []reader {
 	return []reader{
 		sc.list(`SELECT 'database' kind, schema_name name, default_collation_name FROM information_schema.schemata WHERE schema_name ` + sc.Schemas),
 		sc.list(`SELECT 'view' kind, table_schema db, table_name name, check_option, definer, security_type
 			FROM information_schema.views WHERE table_schema ` + sc.Schemas),
+	}
+}
+
+// objectReaders returns the readers for the events, the routines and the accounts.
+func (sc *Scope) objectReaders() []reader {
+	soon := sc.Start.Add(48 * time.Hour).Format(time.DateOnly)
+	return []reader{
 		sc.list(`SELECT 'event' kind, event_schema db, event_name name, event_definition body, definer, sql_mode, time_zone, execute_at,
 			interval_value, interval_field, starts, ends, on_completion FROM information_schema.events
 			WHERE (on_completion='PRESERVE' OR IFNULL(COALESCE(execute_at, ends) > '` + soon + `', 1)) AND event_schema ` + sc.Schemas),

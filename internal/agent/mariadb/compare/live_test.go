@@ -2,6 +2,7 @@ package compare
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"strings"
@@ -140,6 +141,34 @@ func TestGapsInAnIntegerKey(t *testing.T) {
 		must.NoError(t, l.Run(t.Context()))
 		if len(r.Differences) != 1 {
 			t.Errorf("%s: found %v", key, r.Differences)
+		}
+	}
+}
+
+// A tab sorts before the spaces with which an index pads a CHAR.
+func TestKeyWithoutPadding(t *testing.T) {
+	reset(t, "CREATE TABLE skipped (n INT AUTO_INCREMENT PRIMARY KEY); INSERT INTO skipped VALUES ()"+strings.Repeat(",()", 2399)+
+		"; CREATE TABLE t (a CHAR(4) COLLATE /*M! utf8mb4_nopad_bin */ /*!80000 utf8mb4_0900_bin */, n INT, PRIMARY KEY (a, n))"+
+		" SELECT ELT(1+n%3, 'a', 'a\t', 'b') a, n FROM skipped")
+
+	l, _ := newLive(t)
+	want(t, l, "")
+	if l.Rows != 2400 {
+		t.Errorf("read %d rows of 2400", l.Rows)
+	}
+}
+
+func TestObjectThatCameAndWent(t *testing.T) {
+	reset(t, twoRows)
+	l, _ := newLive(t)
+	m := Manifest{Scope: l.Scope}
+	must.NoError(t, m.ReadObjects(t.Context(), l.Primary))
+	must.NoError(t, m.CheckObjects(t.Context(), l.Primary))
+
+	for _, change := range []string{"CREATE PROCEDURE p() DO 1", "DROP PROCEDURE p"} {
+		run(t, change, source)
+		if err := m.CheckObjects(t.Context(), l.Primary); !errors.Is(err, ErrChanged) {
+			t.Errorf("after %s: got %v, want ErrChanged", change, err)
 		}
 	}
 }

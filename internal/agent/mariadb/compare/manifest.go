@@ -14,7 +14,8 @@ import (
 type Manifest struct {
 	Scope
 	catalog catalog
-	objects catalog // what ReadObjects has found, with the texts of the views
+	objects catalog // what ReadObjects has found
+	drops   uint64  // the result of countDrops at that time
 	listed  map[Object]table
 	sums    map[Object][]setSum
 }
@@ -44,36 +45,54 @@ func (m *Manifest) ReadDefinitions(ctx context.Context, s Session) (err error) {
 	return readAll(ctx, s, m.catalog, m.readers()...)
 }
 
-// ReadObjects begins the manifest of a server whose tables change. It leaves the tables and triggers to ReadTable.
-func (m *Manifest) ReadObjects(ctx context.Context, s Session) error {
-	*m = Manifest{Scope: m.Scope, catalog: catalog{}, listed: map[Object]table{}, sums: map[Object][]setSum{}}
-	if err := readAll(ctx, s, m.catalog, m.objectReaders()...); err != nil {
+// ReadObjects begins the manifest of a server whose tables change, with the events, the routines and the accounts.
+// ReadSchema and ReadTable add the rest.
+func (m *Manifest) ReadObjects(ctx context.Context, s Session) (err error) {
+	*m = Manifest{Scope: m.Scope, objects: catalog{}, listed: map[Object]table{}, sums: map[Object][]setSum{}}
+	if m.drops, err = countDrops(ctx, s); err != nil {
 		return err
 	}
 
-	views, err := m.viewTexts()(ctx, s)
-	m.objects = maps.Clone(m.catalog)
-	for o, text := range views {
-		m.objects[o] += text
-	}
-
+	err = readAll(ctx, s, m.objects, m.objectReaders()...)
+	m.catalog = maps.Clone(m.objects)
 	return err
+}
+
+// countDrops returns how many statements have removed an event, a routine, an account or a privilege.
+func countDrops(ctx context.Context, s Session) (count uint64, err error) {
+	rows, err := s.Query(ctx, `SHOW GLOBAL STATUS WHERE Variable_name
+		RLIKE '^Com_(drop_(event|function|package|procedure|role|user)|rename_user|revoke)'`)
+	for _, r := range rows {
+		count += r.Uint("Value")
+	}
+	return count, err
 }
 
 // ErrChanged follows the name of an object in the error of CheckObjects.
 var ErrChanged = errors.New("was changed meanwhile")
 
-// CheckObjects returns an error that wraps ErrChanged unless the objects are still as ReadObjects has found them.
+// CheckObjects returns an error that wraps ErrChanged unless the objects have stayed as ReadObjects has found them.
 func (m *Manifest) CheckObjects(ctx context.Context, s Session) error {
-	current := Manifest{Scope: m.Scope}
-	if err := current.ReadObjects(ctx, s); err != nil {
+	current := catalog{}
+	if err := readAll(ctx, s, current, m.objectReaders()...); err != nil {
 		return err
 	}
-
-	if changed := sorted(mismatches(m.objects, current.objects)); len(changed) > 0 {
+	if changed := sorted(mismatches(m.objects, current)); len(changed) > 0 {
 		return fmt.Errorf("the %s %w", changed[0], ErrChanged)
 	}
-	return nil
+
+	// An object may have come and gone. The copy would lack it, and the DROP would then stop replication.
+	drops, err := countDrops(ctx, s)
+	if err == nil && drops != m.drops {
+		return fmt.Errorf("a routine, an event or an account %w", ErrChanged)
+	}
+
+	return err
+}
+
+// ReadSchema adds the databases and the views.
+func (m *Manifest) ReadSchema(ctx context.Context, s Session) error {
+	return readAll(ctx, s, m.catalog, m.schemaReaders()...)
 }
 
 // ReadTable adds the definition and the triggers of a table, which is given by its TableColumns.
