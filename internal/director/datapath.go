@@ -123,7 +123,7 @@ func (p *dataPath) loadChosen() error {
 	return nil
 }
 
-// lookupService returns a service's flags, or lvs.ErrNoService if it is not in the data path, or no
+// lookupService returns a service, or lvs.ErrNoService if it is not in the data path, or no
 // data path is loaded.
 func lookupService(k lvs.ServiceKey) (lvs.ServiceState, error) {
 	t, err := active.Open(false)
