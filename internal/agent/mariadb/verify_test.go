@@ -191,3 +191,15 @@ func TestUncheckedMemoryTableIsNoted(t *testing.T) {
 		}
 	}
 }
+
+func TestVerifyNotesUncomparedMemoryTables(t *testing.T) {
+	afterRestart := func(ctx context.Context, s *site) (any, error) {
+		_, err := s.Verify(ctx, VerifyOptions{Wait: time.Second, memory: []string{"shop.carts"}})
+		s.probeAll(ctx)
+		return "gap: " + s.servers.verified().Memory, err
+	}
+
+	play(t, afterRestart, []scenario{
+		{"db2 of 3", allHaveCarts + ", db3 refuses SHOW CREATE", "gap: db3: table shop.carts was not compared: Error 1205: refused", ""},
+	})
+}
