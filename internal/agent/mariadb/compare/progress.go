@@ -12,7 +12,7 @@ type Bookmark struct {
 	After string `json:"after,omitempty"` // the ID of the last equal row
 	Rows  int64  `json:"rows,omitempty"`  // up to there
 
-	// Created tells the table from another one that has got its name since.
+	// Created is the table's create_time. It shows whether another table has taken the name.
 	Created string `json:"created,omitempty"`
 }
 
