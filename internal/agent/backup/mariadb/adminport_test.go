@@ -52,7 +52,11 @@ func TestBackupProgramTriesTheAdminPort(t *testing.T) {
 	folder := t.TempDir()
 	t.Setenv("PATH", folder+":"+os.Getenv("PATH"))
 
-	for complaint, works := range map[string]bool{"Failed to connect to MariaDB server": true, "Error: failed to copy": false} {
+	for complaint, works := range map[string]bool{
+		"Failed to connect to MariaDB server":               true,
+		"Error: failed to copy":                             false,
+		"archive; echo Failed to connect to MariaDB server": false,
+	} {
 		script := "#!/bin/sh\n[ \"$MYSQL_PWD\" = secret ] || { echo " + complaint + " >&2; exit 1; }\necho 'completed OK!' >&2\n"
 		if err := os.WriteFile(folder+"/mariadb-backup", []byte(script), 0o700); err != nil {
 			t.Fatal(err)

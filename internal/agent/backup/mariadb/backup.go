@@ -119,7 +119,7 @@ var checkpoint = `BEGIN NOT ATOMIC
 	END IF;
 END`
 
-// A connectError says that mariadb-backup could not log in, and so has written nothing.
+// A connectError says that mariadb-backup could not log in.
 type connectError struct{ error }
 
 // run runs mariadb-backup. That needs a connection of its own, and ours may have been the last one at the socket.
@@ -130,8 +130,12 @@ func (j Job) run(ctx context.Context, w io.Writer, s *stages) error {
 	}
 
 	local := sqlconn.Login{Network: "unix", Address: j.Account.Socket, User: j.Account.User, Password: password}
-	err = j.runAs(ctx, local, w, s)
-	if _, failed := errors.AsType[connectError](err); failed {
+	var written int64
+	count := tool.Counter(func(n int64) { written += n })
+	err = j.runAs(ctx, local, io.MultiWriter(w, count), s)
+
+	// The program opens more connections after it has begun the archive. A second run would then damage the archive.
+	if _, failed := errors.AsType[connectError](err); failed && written == 0 {
 		if l, ok := j.Account.adminLogin(); ok {
 			return j.runAs(ctx, l, w, s)
 		}
