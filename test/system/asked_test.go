@@ -103,19 +103,31 @@ func TestSlowExplain(t *testing.T) {
 	TestExplain(t)
 }
 
+// explainWithoutChange is explain, and fails if each attempt changes the state. The state also changes by itself: the
+// last packets of a request may be under way, and entries in TIME_WAIT expire after two minutes.
+func (c *cluster) explainWithoutChange(packet string) explained {
+	c.t.Helper()
+
+	const attempts = 10
+	for attempt := 1; ; attempt++ {
+		before := c.state()
+		e := c.explain(packet)
+
+		change := cmp.Diff(before, c.state())
+		if change == "" {
+			return e
+		}
+		if attempt == attempts {
+			c.t.Fatalf("%s: asking changed the state: %s", packet, change)
+		}
+	}
+}
+
 func (c *cluster) explainOne(f lab.Family, port int) {
 	c.t.Helper()
 
 	packet := "tcp " + c.clientAddress(f, port) + " " + c.vip(f, 80)
-	var e explained
-	eventually(c.t, limit, func() string { // the last packets of the request before may still be under way
-		before := c.state()
-		e = c.explain(packet)
-		if after := c.state(); after != before {
-			return fmt.Sprintf("%s: asking changed the state: %s", packet, cmp.Diff(before, after))
-		}
-		return ""
-	})
+	e := c.explainWithoutChange(packet)
 
 	server, err := c.askFromPort(lab.Client, port, c.vip(f, 80), limit)
 	must.NoError(c.t, err)
