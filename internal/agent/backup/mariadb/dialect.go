@@ -54,8 +54,8 @@ type phrases struct {
 
 	sources     string // lists the servers that this one follows
 	replicas    string // lists the connected replicas
-	logStatus   string // returns the filter of the binary logs
-	position    string // returns file, position and executed_gtid_set, in a snapshot for which commits were blocked
+	logStatus   string // returns the end and the filter of the binary logs
+	gtids       string // returns executed_gtid_set
 	options     string // returns the options of the throw-away server: as word, or as variable_name and value
 	damagedKeys string // the table of InnoDB's foreign keys
 

@@ -29,8 +29,7 @@ func (mariaDialect) phrases() phrases {
 		sources:   "SHOW ALL SLAVES STATUS",
 		replicas:  "SHOW SLAVE HOSTS",
 		logStatus: "SHOW MASTER STATUS",
-		position: "SELECT @@gtid_binlog_pos executed_gtid_set, " +
-			status("BINLOG_SNAPSHOT_FILE") + " file, " + status("BINLOG_SNAPSHOT_POSITION") + " position",
+		gtids:     "SELECT @@gtid_binlog_pos executed_gtid_set",
 		options: `SELECT CONCAT('--loose-', REPLACE(LOWER(variable_name), '_', '-'), '=', global_value) word
 			FROM information_schema.system_variables WHERE variable_name IN (` + replayed + `)
 			UNION SELECT CONCAT('--plugin-load-add=', plugin_library) FROM information_schema.plugins WHERE plugin_status='ACTIVE'

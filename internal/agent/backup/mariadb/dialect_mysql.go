@@ -37,7 +37,7 @@ func (d mysqlDialect) phrases() phrases {
 		sources:   "SHOW REPLICA STATUS",
 		replicas:  "SHOW REPLICAS",
 		logStatus: logStatus,
-		position:  logStatus,
+		gtids:     logStatus,
 		options: "SHOW GLOBAL VARIABLES WHERE variable_name IN (" + replayed +
 			", 'CTE_MAX_RECURSION_DEPTH', 'NGRAM_TOKEN_SIZE', 'PARTIAL_REVOKES')",
 		damagedKeys: "information_schema.innodb_foreign",

@@ -52,14 +52,9 @@ func (m *Moment) freeze(ctx context.Context, c *Conn, data string, excluded []st
 		return err
 	}
 
-	at, err := c.row(ctx, c.sql.position)
-	if err != nil {
+	if err := m.notePosition(ctx, c); err != nil {
 		return err
 	}
-
-	m.Log = at["file"]
-	m.Offset = at.Int("position")
-	m.GTID = at["executed_gtid_set"]
 
 	if m.Tables, err = c.storedTables(ctx); err != nil {
 		return err
@@ -85,6 +80,27 @@ func (m *Moment) freeze(ctx context.Context, c *Conn, data string, excluded []st
 	}
 
 	return c.exec(ctx, c.sql.session)
+}
+
+// notePosition reads the end of the binary logs, which is the snapshot's position while commits are blocked. MariaDB's
+// Binlog_snapshot_position won't do: after a commit has waited for a replica across a rotation, it is an offset in the
+// old log for a while.
+func (m *Moment) notePosition(ctx context.Context, c *Conn) error {
+	end, err := c.row(ctx, c.sql.logStatus)
+	if err != nil {
+		return err
+	}
+
+	gtids, err := c.row(ctx, c.sql.gtids)
+	if err != nil {
+		return err
+	}
+
+	m.Log = end["file"]
+	m.Offset = end.Int("position")
+	m.GTID = gtids["executed_gtid_set"]
+
+	return nil
 }
 
 func (m *Moment) noteLocked(ctx context.Context, c *Conn, t *Table, left time.Duration) error {
