@@ -51,13 +51,19 @@ func (r *restore) useRunningServer(ctx context.Context) error {
 		return err
 	}
 
-	primaryErr := r.tables.Live.CheckPrimary(ctx)
+	if err := r.tables.Live.CheckPrimary(ctx); err != nil {
+		return err
+	}
 	if r.DryRun {
-		return primaryErr
+		return nil
 	}
 
-	lockErr := r.tables.Live.LockRestores(ctx)
-	return cmp.Or(primaryErr, lockErr)
+	// If the server was still starting when this restore began, an interrupted restore's journal is still there.
+	if err := mariadb.Recover(ctx, r.account(), r.tableJournal()); err != nil {
+		return fmt.Errorf("clean up after the last restore: %w", err)
+	}
+
+	return r.tables.Live.LockRestores(ctx)
 }
 
 // useStoppedServer sets r.datadir, and checks that the data directory can be replaced. downErr is the error that
