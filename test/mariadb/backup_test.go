@@ -112,6 +112,13 @@ func TestSlowBackupOfAFullServer(t *testing.T) {
 	db.backup("run")
 	db.backup("restore", "--table", "shop.orders")
 
+	for free := 1; free <= 4; free++ {
+		t.Log(free, "more are left, so the backup program may begin its archive before it runs out")
+		must.Get(root.ExecContext(t.Context(), fmt.Sprint("SET GLOBAL max_connections=", 10+free)))
+		db.backup("run", "full")
+		db.backup("verify")
+	}
+
 	t.Log("none is left")
 	s.await("a full server", func() bool {
 		fill("boss")

@@ -32,7 +32,7 @@ const (
 const longBlock = 2 * time.Second
 
 // packServer stores the server's archive. mariadb-backup stops at the first corrupt page, so packServer reruns it
-// without the damaged table.
+// without the damaged table. If the socket has too few free connections, packServer reruns it at the admin port.
 func (r *run) packServer(ctx context.Context, size int64) (p mariadb.Packed, err error) {
 	job := mariadb.Job{
 		Account:     r.account(),
@@ -48,6 +48,10 @@ func (r *run) packServer(ctx context.Context, size int64) (p mariadb.Packed, err
 
 	for {
 		p, err = r.storeBesideSite(ctx, job, size)
+		if errors.Is(err, mariadb.ErrTryAdminPort) {
+			job.AtAdminPort = true
+			continue
+		}
 
 		damage, is := errors.AsType[*mariadb.DamageError](err)
 		if !is || slices.Contains(job.Exclude, damage.File) || len(job.Exclude) == maxExcluded {

@@ -52,17 +52,25 @@ func TestBackupProgramTriesTheAdminPort(t *testing.T) {
 	folder := t.TempDir()
 	t.Setenv("PATH", folder+":"+os.Getenv("PATH"))
 
-	for complaint, works := range map[string]bool{
-		"Failed to connect to MariaDB server":               true,
-		"Error: failed to copy":                             false,
-		"archive; echo Failed to connect to MariaDB server": false,
-	} {
+	for complaint, retry := range map[string]bool{"Failed to connect to MariaDB server": true, "Error: failed to copy": false} {
 		script := "#!/bin/sh\n[ \"$MYSQL_PWD\" = secret ] || { echo " + complaint + " >&2; exit 1; }\necho 'completed OK!' >&2\n"
 		if err := os.WriteFile(folder+"/mariadb-backup", []byte(script), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		if err := (Job{Account: withAdminPort(folder, folder), Work: folder}).run(t.Context(), io.Discard, &stages{}); (err == nil) != works {
+
+		job := Job{Account: withAdminPort(folder, folder), Work: folder}
+		if err := job.run(t.Context(), io.Discard, &stages{}); err == nil || errors.Is(err, ErrTryAdminPort) != retry {
 			t.Errorf("%s: got %v", complaint, err)
+		}
+
+		job.AtAdminPort = true
+		if err := job.run(t.Context(), io.Discard, &stages{}); err != nil {
+			t.Errorf("at the admin port: %v", err)
+		}
+
+		job.Account.AdminPort = nil
+		if err := job.run(t.Context(), io.Discard, &stages{}); err == nil || errors.Is(err, ErrTryAdminPort) {
+			t.Errorf("%s, without an admin port: got %v", complaint, err)
 		}
 	}
 }

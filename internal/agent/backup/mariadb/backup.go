@@ -28,8 +28,9 @@ type Job struct {
 	Noting  func(count int64) tool.Counter // called after the copy, with the number of tables to checksum
 
 	// For MariaDB.
-	Since   uint64   // ToLSN of the base; 0 for a full backup
-	Exclude []string // the File of each DamageError so far
+	Since       uint64   // ToLSN of the base; 0 for a full backup
+	Exclude     []string // the File of each DamageError so far
+	AtAdminPort bool     // set after ErrTryAdminPort
 
 	// For MySQL.
 	Base        *blocks.Hashes // Blocks of the base; nil for a full backup
@@ -58,7 +59,7 @@ func ArchiveName(f flavor.Flavor) string {
 }
 
 // Pack writes the server's archive. MariaDB blocks commits near the end, so w must not stall. The
-// error may be ErrRenamed, a *DamageError or a *giveway.ConflictError.
+// error may be ErrRenamed, ErrTryAdminPort, a *DamageError or a *giveway.ConflictError.
 func (j Job) Pack(ctx context.Context, w io.Writer) (p Packed, err error) {
 	c, err := j.Account.Connect(ctx)
 	if err != nil {
@@ -122,23 +123,27 @@ END`
 // A connectError says that mariadb-backup could not log in.
 type connectError struct{ error }
 
-// run runs mariadb-backup. That needs a connection of its own, and ours may have been the last one at the socket.
+// ErrTryAdminPort means that the caller should discard the archive, and retry with Job.AtAdminPort.
+var ErrTryAdminPort = errors.New("mariadb-backup could not log in at the socket")
+
+// run runs mariadb-backup. The program needs connections of its own, and ours may have been the last ones at the socket.
 func (j Job) run(ctx context.Context, w io.Writer, s *stages) error {
+	admin, hasAdminPort := j.Account.adminLogin()
+	if hasAdminPort && j.AtAdminPort {
+		return j.runAs(ctx, admin, w, s)
+	}
+
 	password, err := j.Account.password()
 	if err != nil {
 		return err
 	}
 
 	local := sqlconn.Login{Network: "unix", Address: j.Account.Socket, User: j.Account.User, Password: password}
-	var written int64
-	count := tool.Counter(func(n int64) { written += n })
-	err = j.runAs(ctx, local, io.MultiWriter(w, count), s)
+	err = j.runAs(ctx, local, w, s)
 
-	// The program opens more connections after it has begun the archive. A second run would then damage the archive.
-	if _, failed := errors.AsType[connectError](err); failed && written == 0 {
-		if l, ok := j.Account.adminLogin(); ok {
-			return j.runAs(ctx, l, w, s)
-		}
+	// The program opens some connections after it has begun the archive, so a second run can't write to w.
+	if _, failed := errors.AsType[connectError](err); failed && hasAdminPort {
+		return ErrTryAdminPort
 	}
 
 	return err
