@@ -46,8 +46,10 @@ func (r *run) packServer(ctx context.Context, size int64) (p mariadb.Packed, err
 		Packing:     func() { r.step("packing the copy", progress.Bytes)(size) },
 	}
 
+	store := func() (mariadb.Packed, error) { return r.storeServer(ctx, job, size) }
+
 	for {
-		p, err = r.storeBesideSite(ctx, job, size)
+		p, err = r.retryConflicts(ctx, store)
 		if errors.Is(err, mariadb.ErrTryAdminPort) {
 			job.AtAdminPort = true
 			continue
@@ -62,11 +64,11 @@ func (r *run) packServer(ctx context.Context, size int64) (p mariadb.Packed, err
 	}
 }
 
-// storeBesideSite is storeServer, but begins again each time that the job has given way to the site.
-func (r *run) storeBesideSite(ctx context.Context, job mariadb.Job, size int64) (mariadb.Packed, error) {
+// retryConflicts calls store again each time that the copy has given way to the site.
+func (r *run) retryConflicts(ctx context.Context, store func() (mariadb.Packed, error)) (mariadb.Packed, error) {
 	pause := firstPause
 	for attempt := 1; ; attempt++ {
-		p, err := r.storeServer(ctx, job, size)
+		p, err := store()
 
 		conflict, gaveWay := errors.AsType[*giveway.ConflictError](err)
 		if !gaveWay {
