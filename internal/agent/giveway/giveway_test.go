@@ -88,6 +88,7 @@ func TestRun(t *testing.T) {
 		"database":               {site{statement: "ALTER DATABASE CHARSET ascii", state: "Waiting for schema metadata lock"}, pinned, unnamed},
 		"write":                  {site{statement: "DELETE FROM cache"}, Locks{Read: tables}, named},
 		"write by a trigger":     {site{statement: "DELETE FROM carts"}, Locks{Read: tables}, unnamed},
+		"only one read lock":     {site{statement: "DELETE FROM carts"}, Locks{Read: tables[2:]}, named},
 		"global lock":            {site{statement: "COMMIT"}, Locks{Global: true}, unnamed},
 		"guard fails":            {site{fails: "processlist"}, pinned, "1s: watch the site's queries: invalid connection"},
 		"guard fails in a probe": {site{statement: "DO 1", fails: "LIMIT"}, pinned, "2.2s: watch the site's queries: invalid connection"},

@@ -53,7 +53,14 @@ func (q *queue) check(ctx context.Context, g Guard, locks func() Locks) error {
 		return nil
 	}
 
-	return &ConflictError{Tables: append(wanted, namedIn(overdue, held.Read)...)}
+	wanted = append(wanted, namedIn(overdue, held.Read)...)
+
+	// A replica's applier shows no statement, but a single read lock leaves no doubt.
+	if len(wanted) == 0 && len(held.Read) == 1 {
+		wanted = held.Read
+	}
+
+	return &ConflictError{Tables: wanted}
 }
 
 func waitsForDatabase(waiter sqlconn.Row) bool {
