@@ -51,8 +51,14 @@ func TestCheckpoint(t *testing.T) {
 			s.saved.reach("t", compare.Bookmark{Done: true})
 			c.after(s)
 
-			if got := cluster.newCheckpoint(s.primary, live).resume()["t"].Done; got != c.resumes {
+			next := cluster.newCheckpoint(s.primary, live)
+			if got := next.resume()["t"].Done; got != c.resumes {
 				t.Errorf("%s: resumes: %t", c.name, got)
+			}
+
+			// A second interruption must keep what the first run has reached, and when that run began.
+			if next.Tables["t"].Done != c.resumes || next.Began.Equal(s.saved.Began) != c.resumes {
+				t.Errorf("%s: the next checkpoint is %+v", c.name, next)
 			}
 		})
 	}

@@ -107,3 +107,16 @@ func TestBookmarkOfAReplacedTable(t *testing.T) {
 	l.Earlier = Bookmarks{"`d`.`t`": {Done: true, Created: "2020-01-01 00:00:00"}}
 	want(t, l, "table d.t has 0 rows instead of 1")
 }
+
+func TestSkippedTableIsNotInTheEstimate(t *testing.T) {
+	reset(t, "CREATE TABLE t SELECT 1 n; CREATE TABLE skipped SELECT 1 n; ANALYZE TABLE t, skipped")
+
+	var total int64
+	l, _ := newLive(t)
+	l.Progress = func(_, estimate int64) { total = max(total, estimate) }
+	want(t, l, "")
+
+	if total != 1 {
+		t.Errorf("estimated %d rows, want 1", total)
+	}
+}
