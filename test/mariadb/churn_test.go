@@ -1,8 +1,11 @@
 package mariadb_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/schemas"
 )
@@ -12,6 +15,11 @@ func churnSite(t *testing.T) (db1, db2 *node) {
 	slow(t)
 	s := newSite(t, options{servers: 2})
 	db1, db2 = s.nodes[0], s.nodes[1]
+
+	// Beside the undo files of MariaDB 11, the usual disk has no room for two such tables and their binary log.
+	for _, n := range s.nodes {
+		s.must(unix.Mount("", n.path("data"), "", unix.MS_REMOUNT, fmt.Sprint("size=", 2*diskSize)))
+	}
 
 	db1.sql("USE shop; CREATE TABLE large (text MEDIUMTEXT); INSERT INTO large VALUES (REPEAT('x', 100000))" +
 		strings.Repeat("; INSERT INTO large SELECT * FROM large", 7))
