@@ -36,3 +36,6 @@ func (r *Recorder) Write(p []byte) (int, error) {
 	r.WriteHeader(http.StatusOK)
 	return r.Body.Write(p)
 }
+
+// SetReason does nothing.
+func (r *Recorder) SetReason(message.Reason) {}

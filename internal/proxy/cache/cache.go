@@ -74,11 +74,14 @@ func (c *Cache) reserve(n int64) bool {
 	return true
 }
 
+// largest returns the size of the largest body. The caller holds the lock.
+func (c *Cache) largest() int64 { return min(largestBody, c.limit/8) }
+
 // grow allocates room in a new body for size bytes, and for up to spare more. It reports false if
 // the body is too large, or the memory is in use.
 func (c *Cache) grow(b *body, size, spare int64) bool {
 	c.mu.Lock()
-	largest := min(largestBody, c.limit/8)
+	largest := c.largest()
 	capacity := min(size+spare, largest)
 	ok := size <= largest && c.reserve(capacity-int64(cap(b.data)))
 	c.mu.Unlock()

@@ -46,7 +46,7 @@ func (c *Cache) begin(l *lookup, visitor identity, stored *entry, vary message.H
 		f.selecting = append(f.selecting, l.selecting([]string{field.Name})...)
 	}
 
-	if stored != nil && stored.hasValidator() && stored.status == http.StatusOK && !isPartial(l.Header) {
+	if stored != nil && stored.hasValidator() && stored.status == http.StatusOK && !l.partial {
 		f.stale = stored
 		f.whole = true
 		stored.body.holders++
@@ -80,24 +80,31 @@ func (f *fetch) run(w message.ResponseWriter) string {
 	return f.outcome
 }
 
-// serverRequest returns the request with the cache's conditions in place of the client's.
+// serverRequest returns the request with the cache's conditions in place of the client's conditions and range.
 func (f *fetch) serverRequest() *message.Request {
 	r := f.Request.Request
 	if !f.whole {
 		return r
 	}
-	if f.stale == nil && !r.Header.Has("If-None-Match") && !r.Header.Has("If-Modified-Since") {
+	if f.stale == nil && !message.IsConditional(r.Header) {
 		return r
 	}
 
 	r = new(*r)
 	r.Header = slices.Clone(r.Header)
-	for _, names := range [...][2]string{{"If-None-Match", "Etag"}, {"If-Modified-Since", "Last-Modified"}} {
-		condition, validator := names[0], names[1]
-		r.Header.Del(condition)
-		if f.stale != nil && f.stale.header.Has(validator) {
-			r.Header.Add(condition, f.stale.header.Get(validator))
-		}
+	for _, name := range [...]string{"Range", "If-Range", "If-None-Match", "If-Modified-Since"} {
+		r.Header.Del(name)
+	}
+
+	if f.stale == nil {
+		return r
+	}
+
+	if tag := f.stale.header.Get("Etag"); tag != "" {
+		r.Header.Add("If-None-Match", tag)
+	}
+	if date := f.stale.header.Get("Last-Modified"); date != "" && f.stale.lifetime > 0 { // see hasValidator
+		r.Header.Add("If-Modified-Since", date)
 	}
 
 	return r
@@ -106,6 +113,16 @@ func (f *fetch) serverRequest() *message.Request {
 // newEntry returns an entry with the fetch's keys.
 func (f *fetch) newEntry() *entry {
 	return &entry{address: f.address, variant: f.variant, site: slices.Clone(f.Site.Hosts), audience: f.visitor}
+}
+
+// newMarker returns an entry without a body.
+func (f *fetch) newMarker() *entry {
+	marker := f.newEntry()
+	marker.born = time.Now()
+	marker.lifetime = passTime
+	marker.measure()
+
+	return marker
 }
 
 // store replaces the request's stored responses with e, and wakes the waiters.
@@ -127,17 +144,13 @@ func (f *fetch) store(e *entry) {
 // pass records that the response can't be stored, and sends the waiters to the server. An error, or
 // the answer to a range or a condition, says nothing about the stored response or the next one.
 func (f *fetch) pass(status int) {
-	marker := f.newEntry()
-	marker.born = time.Now()
-	marker.lifetime = passTime
-	marker.measure()
-
+	marker := f.newMarker()
 	c := f.cache
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if status < 500 && status != http.StatusPartialContent && status != http.StatusNotModified && !isPartial(f.Header) {
+	if status < 500 && status != http.StatusPartialContent && status != http.StatusNotModified && !f.partial {
 		c.removeWhere(f.address, func(e *entry) bool {
 			if !f.matches(e) {
 				return false

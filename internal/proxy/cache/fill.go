@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
@@ -15,23 +16,24 @@ type fill struct {
 	*fetch
 	client message.ResponseWriter
 
-	status     int
-	entry      *entry // nil if the response is not kept
-	body       *body  // that is being filled
-	length     int64  // of a body that is collected
-	collects   bool   // the client has got nothing so far
-	confirmed  bool   // the response is a 304 for the stale entry
-	hasTrailer bool
-	dropped    bool // the response is a failure, and entry stands in
+	status    int
+	entry     *entry // nil if the response is not kept
+	body      *body  // that is being filled
+	length    int64  // of a body that is collected
+	collects  bool   // the client has got nothing so far
+	confirmed bool   // the response is a 304 for the stale entry
+	reason    message.Reason
+	trailer   message.Header
+	dropped   bool // the response is a failure, and entry stands in
 }
 
 func (f *fill) Header() *message.Header { return f.client.Header() }
 
-func (f *fill) SetTrailer(h message.Header) {
-	f.hasTrailer = true
-	if !f.collects {
-		f.client.SetTrailer(h)
-	}
+func (f *fill) SetTrailer(h message.Header) { f.trailer = h }
+
+func (f *fill) SetReason(r message.Reason) {
+	f.reason = r
+	f.client.SetReason(r)
 }
 
 func (f *fill) WriteHeader(status int) {
@@ -55,7 +57,11 @@ func (f *fill) WriteHeader(status int) {
 
 	e := f.newEntry()
 	e.status = status
+	e.reason = message.Reason{Status: status, Text: strings.Clone(f.reason.Text)}
 	e.header = f.Header().Clone()
+	if status == http.StatusPartialContent {
+		f.usePart(e)
+	}
 
 	length, err := strconv.ParseInt(e.header.Get("Content-Length"), 10, 64)
 	if err != nil || length < 0 || status == http.StatusNoContent {
@@ -82,6 +88,7 @@ func (f *fill) refresh() {
 	e := f.newEntry()
 	update := slices.Clone(*f.Header())
 	e.status = f.stale.status
+	e.reason = f.stale.reason
 	e.header = slices.Clone(f.stale.header)
 	e.body = f.stale.body
 
@@ -154,7 +161,7 @@ func (f *fill) finish() {
 	case e == nil || f.confirmed || f.dropped:
 	case f.collects && int64(len(f.body.data)) != f.length:
 		panic(http.ErrAbortHandler)
-	case f.hasTrailer:
+	case f.trailer != nil:
 		f.pass(f.status)
 	default:
 		if e.status != http.StatusNoContent {
@@ -166,5 +173,8 @@ func (f *fill) finish() {
 	if f.collects {
 		f.Header().Reset()
 		e.send(f.client, f.Request.Request)
+	}
+	if f.trailer != nil && !f.dropped {
+		f.client.SetTrailer(f.trailer)
 	}
 }

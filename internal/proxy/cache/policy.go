@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/textproto"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -23,6 +24,7 @@ type entry struct {
 	place     *list.Element
 
 	status   int
+	reason   message.Reason
 	header   message.Header
 	body     *body
 	born     time.Time // when its age was 0
@@ -30,6 +32,7 @@ type entry struct {
 	audience identity // the most that a request may tell about its visitor, and still get it
 
 	mustRevalidate bool
+	fits           bool // without a body: the last response was a part of one that could be stored
 }
 
 // Memory that an entry and each of its header lines take besides their texts, in bytes.
@@ -42,8 +45,10 @@ func (e *entry) age(now time.Time) time.Duration { return max(0, now.Sub(e.born)
 
 func (e *entry) fresh(now time.Time) bool { return e.age(now) < e.lifetime }
 
+// hasValidator reports whether the server can confirm the response. One without a lifetime may be a visitor's own
+// page, and needs a tag: the pages of two visitors can have the same date.
 func (e *entry) hasValidator() bool {
-	return e.header.Has("Etag") || e.header.Has("Last-Modified")
+	return e.header.Has("Etag") || e.lifetime > 0 && e.header.Has("Last-Modified")
 }
 
 // describe completes an entry that has its status and header, and reports whether it may be stored. sent is when its
@@ -61,11 +66,19 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 
 	d := parseDirectives(e.header, "Cache-Control")
 	vary, ok := varyOf(e.header)
-	if !ok || !storable(e.status, e.header, d) || intercepts(r, e.status) {
+	if !ok || !storable(e.status, e.header, d) || intercepts(r, e.status) || r.forbidsStoring(&e.header) {
 		return false
 	}
 
 	lifetime := statedLifetime(e.header, d, date)
+	switch own := accelLifetime(e.header, now); {
+	case own == unset || slices.Contains(r.Actions.AccelIgnore, model.AccelExpires):
+	case own == 0:
+		return false
+	case r.Actions.Obeys(model.AccelExpires):
+		lifetime = e.age(now) + own
+	}
+
 	static := e.status == http.StatusOK && isStatic(e.header.Get("Content-Type"))
 	e.audience = audienceOf(d, lifetime, static)
 	if r.identity() > e.audience {
@@ -122,6 +135,11 @@ func storable(status int, h message.Header, d directives) bool {
 		return false
 	}
 
+	// Such a response is the server's permission for one download. Its lifetime is meant for the browser.
+	if h.Has(model.AccelRedirect) {
+		return false
+	}
+
 	return !h.Has("Set-Cookie") && !h.Has("Trailer") && !strings.HasPrefix(h.Get("Content-Type"), "text/event-stream")
 }
 
@@ -152,6 +170,28 @@ func statedLifetime(h message.Header, d directives, date time.Time) time.Duratio
 	}
 
 	return unset
+}
+
+// accelLifetime returns the time that X-Accel-Expires leaves, or unset. The header has seconds, or @ and a Unix time.
+func accelLifetime(h message.Header, now time.Time) time.Duration {
+	lifetime := unset
+	for value := range h.Values(model.AccelExpires) {
+		text, absolute := strings.CutPrefix(value, "@")
+		seconds, err := strconv.ParseUint(text, 10, 33)
+		if err != nil {
+			continue
+		}
+
+		left := time.Duration(seconds) * time.Second
+		if absolute {
+			left = max(0, time.Unix(int64(seconds), 0).Sub(now))
+		}
+		if lifetime == unset || left < lifetime {
+			lifetime = min(left, longest)
+		}
+	}
+
+	return lifetime
 }
 
 // statedAge returns the Age header. A malformed one makes the response stale.
@@ -192,7 +232,7 @@ func isStatic(contentType string) bool {
 
 // measure sets the entry's size.
 func (e *entry) measure() {
-	n := entryOverhead + len(e.address.host) + len(e.address.path) + len(e.address.query) + len(e.variant)
+	n := entryOverhead + len(e.address.host) + len(e.address.path) + len(e.address.query) + len(e.variant) + len(e.reason.Text)
 	for _, f := range slices.Concat(e.selecting, e.header) {
 		n += lineOverhead + len(f.Name) + len(f.Value) + len(f.Spelling)
 	}

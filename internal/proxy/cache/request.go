@@ -54,6 +54,17 @@ func (r *Request) anyHolds(templates []route.Template) bool {
 	})
 }
 
+// forbidsStoring reports whether a no_store template holds for a response with this header.
+func (r *Request) forbidsStoring(h *message.Header) bool {
+	if r.Actions.CacheNoStoreLate == nil {
+		return false
+	}
+
+	r.Route.ResponseHeader = h
+	r.Route.UpstreamHeader = *h
+	return r.anyHolds(r.Actions.CacheNoStoreLate)
+}
+
 // variant returns all that must be equal for two requests to share a response, apart from the response's Vary.
 func (r *Request) variant() string {
 	key := make([]byte, 0, 512)
@@ -89,7 +100,7 @@ func (r *Request) variant() string {
 }
 
 // personal are the variables by which a FastCGI parameter can tell a script more than the URL and the client's address.
-var personal = []string{"auth", "cookie", "group", "header", "label", "map", "sni", "user"}
+var personal = []string{"auth", "cookie", "group", "header", "label", "map", "previous", "sni", "user"}
 
 // isKeyed reports whether a header is part of the key. The key has the headers that change the URL or the method that
 // an application sees, and the headers that the rule sets. The client's address and a request's ID are left out: each

@@ -91,6 +91,7 @@ type lookup struct {
 	mayWait bool
 
 	bypass, noStore bool
+	partial         bool   // the server gets the request's range or precondition
 	outcome         string // unless a fetch finds another
 }
 
@@ -130,9 +131,13 @@ func (c *Cache) find(l *lookup) (hit *entry, other, own *fetch) {
 		return nil, nil, nil
 	}
 
-	// A part of a large file must not wait for the whole, and a response that always needs validation serves no waiter.
+	// A part of a large file must not wait for the whole.
+	fits := !pass && (stored != nil || r.fits(l, visitor))
+	l.partial = hasPrecondition(l.Header) || l.Header.Has("Range") && !fits
+
+	// A response that always needs validation serves no waiter.
 	alwaysValidated := stored != nil && stored.lifetime <= 0
-	shared := !pass && !isPartial(l.Header) && !alwaysValidated
+	shared := !pass && !l.partial && !alwaysValidated
 	other = r.awaitable(l, visitor)
 	switch {
 	case other == nil || !shared || !l.mayWait:
@@ -164,7 +169,7 @@ func (r *resource) search(l *lookup, visitor identity, now time.Time) (stored *e
 		switch {
 		case e.variant != l.variant:
 		case e.body == nil:
-			pass = pass || e.audience == visitor && e.fresh(now)
+			pass = pass || e.audience == visitor && e.fresh(now) && !e.fits
 		default:
 			vary = e.selecting
 			if visitor <= e.audience && l.selects(e.selecting) {
@@ -191,15 +196,16 @@ func (r *resource) awaitable(l *lookup, visitor identity) *fetch {
 	return nil
 }
 
-// isPartial reports whether a request has a range, or a condition that only the server may judge.
-func isPartial(h message.Header) bool {
-	return h.Has("Range") || h.Has("If-Match") || h.Has("If-Unmodified-Since")
+// hasPrecondition reports whether a request has a condition that only the server may judge.
+func hasPrecondition(h message.Header) bool {
+	return h.Has("If-Match") || h.Has("If-Unmodified-Since")
 }
 
 // send answers a request with the entry.
 func (e *entry) send(w message.ResponseWriter, r *message.Request) {
 	h := w.Header()
 	*h = append(*h, e.header...)
+	w.SetReason(e.reason)
 	h.Set("Age", r.Text.Number(int64(e.age(time.Now())/time.Second), 10))
 
 	if e.status == http.StatusOK && message.IsConditional(r.Header) {

@@ -58,6 +58,12 @@ func NewConn(conn net.Conn, readTimeout, writeTimeout time.Duration) *Conn {
 // Received reports whether any byte has arrived.
 func (c *Conn) Received() bool { return c.received.Load() }
 
+// Uploading reports whether a script that is still running lacks a part of the request's body.
+func (c *Conn) Uploading() bool { return c.end == nil && !c.sent.Load() }
+
+// AwaitUpload waits until the request's body is sent, or can't be.
+func (c *Conn) AwaitUpload() { c.upload.Wait() }
+
 // Abort ends any read or write. Any goroutine may call it.
 func (c *Conn) Abort() { c.conn.Close() }
 

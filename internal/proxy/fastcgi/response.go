@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"net/textproto"
-	"strconv"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
@@ -19,7 +19,7 @@ const (
 
 // A Response is what the head of a response says besides its headers.
 type Response struct {
-	Status int
+	message.Reason
 	Length int64 // of the body that follows; -1 if unknown
 }
 
@@ -34,12 +34,13 @@ func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text
 		return r, err
 	}
 
-	if r.Status, err = takeStatus(h); err != nil {
+	if r.Reason, err = takeStatus(h); err != nil {
 		return r, err
 	}
 
+	// The records say where the body ends, so it can do without a malformed length.
 	if r.Length, err = h.Length(); err != nil {
-		return r, err
+		h.Del("Content-Length")
 	}
 
 	forbidsBody := method == "HEAD" || r.Status == 204 || r.Status == 304
@@ -49,11 +50,15 @@ func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text
 	}
 
 	c.left = r.Length
-	if r.Length != 0 && c.end != nil { // nothing has left yet, so the client can get an error
-		return r, cut(c.end)
-	}
-
 	return r, nil
+}
+
+// CheckBody returns an error if the output has already ended without the body that its header announces.
+func (c *Conn) CheckBody() error {
+	if c.left == 0 {
+		return nil
+	}
+	return cut(c.end)
 }
 
 // readHead reads lines up to and including an empty one.
@@ -93,6 +98,10 @@ func parseFields(head string, h *message.Header, text *message.Text) error {
 		}
 
 		name, ok := text.Canonical(spelling)
+		if !ok && message.IsStray(line) {
+			continue
+		}
+
 		value = textproto.TrimString(value)
 		if !ok || strings.ContainsAny(value, "\x00\r") { // other control bytes may stay: RFC 9110, Section 5.5
 			return fmt.Errorf("bad header %.40q", line)
@@ -102,32 +111,31 @@ func parseFields(head string, h *message.Header, text *message.Text) error {
 			return fmt.Errorf("more than %d headers", maxLines)
 		}
 
-		h.Add(name, value)
+		*h = append(*h, message.Field{Name: name, Value: value, Spelling: spelling})
 	}
 
 	return nil
 }
 
 // takeStatus removes the Status header, and returns the response's status: RFC 3875, Section 6.3.3.
-func takeStatus(h *message.Header) (int, error) {
+func takeStatus(h *message.Header) (message.Reason, error) {
 	value := h.Get("Status")
 	stated := h.Has("Status")
 	h.Del("Status")
 
 	switch {
 	case !stated && h.Has("Location"):
-		return 302, nil
+		return message.Reason{Status: http.StatusFound}, nil
 	case !stated:
-		return 200, nil
+		return message.Reason{Status: http.StatusOK}, nil
 	}
 
-	code, _, _ := strings.Cut(value, " ")
-	status, err := strconv.Atoi(code)
-	if err != nil || len(code) != 3 || status < 200 {
-		return 0, fmt.Errorf("bad Status %.40q", value)
+	reason, ok := message.ParseStatus(value)
+	if !ok || reason.Status < http.StatusOK {
+		return message.Reason{}, fmt.Errorf("bad Status %.40q", value)
 	}
 
-	return status, nil
+	return reason, nil
 }
 
 // Read reads the body. It ends at the stated length, and fails with io.ErrUnexpectedEOF if the output ends before that.

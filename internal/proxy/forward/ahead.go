@@ -3,11 +3,13 @@ package forward
 import (
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
+	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/spool"
 )
 
@@ -25,6 +27,7 @@ type feed struct {
 	x            *exchange
 	body         responseBody
 	mayReadAhead bool
+	accepted     bool // the status is 2xx, so the server wants the request's whole body
 	timer        *time.Timer
 	lag          time.Duration // how far the client's writes are behind allowedWrite
 	ahead        bool          // the timer has fired
@@ -35,12 +38,13 @@ type feed struct {
 	rest     []byte // the next bytes, for which the buffer had no room
 	err      error  // why the server's body has ended
 	trailer  message.Header
+	early    bool // the response has ended before an upload that must go on
 	stopping bool
 	stopped  bool // the second goroutine has ended
 }
 
-// newFeed returns a feed for a response with these headers. Call close.
-func (x *exchange) newFeed(body responseBody, h *message.Header) *feed {
+// newFeed returns a feed for a response with this status and header. Call close.
+func (x *exchange) newFeed(body responseBody, status int, h *message.Header) *feed {
 	f, _ := x.handler.feeds.Get().(*feed)
 	if f == nil {
 		f = new(feed)
@@ -49,13 +53,26 @@ func (x *exchange) newFeed(body responseBody, h *message.Header) *feed {
 
 	f.x = x
 	f.body = body
-
-	// A duplex request is never read ahead, because gRPC applications rely on flow control.
-	setting := x.transfer().BufferResponses
-	enabled := setting == nil || *setting
-	f.mayReadAhead = enabled && !x.in.duplex && !strings.EqualFold(h.Get("X-Accel-Buffering"), "no")
+	f.accepted = status/100 == 2
+	f.mayReadAhead = x.buffersResponse(h)
 
 	return f
+}
+
+// buffersResponse reports whether a response may be read ahead of a slow client.
+func (x *exchange) buffersResponse(h *message.Header) bool {
+	wish := h.Get(model.AccelBuffering)
+	switch {
+	case x.in.duplex:
+		return false // gRPC applications rely on flow control
+	case strings.EqualFold(wish, "no") && !slices.Contains(x.actions.AccelIgnore, model.AccelBuffering):
+		return false
+	case strings.EqualFold(wish, "yes") && x.actions.Obeys(model.AccelBuffering):
+		return true
+	}
+
+	setting := x.transfer().BufferResponses
+	return setting == nil || *setting
 }
 
 // Read returns the next part of the body as soon as there is one.
@@ -103,12 +120,21 @@ func (f *feed) readable() bool {
 // before the client has the last part.
 func (f *feed) recordRead(err error) {
 	f.err = err
-	if err == io.EOF {
-		f.trailer = f.body.Trailer()
-		f.x.in.endUpload()
-		f.body.Release()
-		f.x.release()
+	if err != io.EOF {
+		return
 	}
+
+	f.trailer = f.body.Trailer()
+	f.early = f.accepted && f.body.Uploading()
+	if !f.early {
+		f.releaseServer()
+	}
+}
+
+func (f *feed) releaseServer() {
+	f.x.in.endUpload()
+	f.body.Release()
+	f.x.release()
 }
 
 // send writes a part to the client, and begins to read ahead if that takes too long.

@@ -31,11 +31,15 @@ func (x *exchange) sendError(w message.ResponseWriter, status int, file string) 
 	}
 
 	if !ok {
-		p = page{body: strconv.Itoa(status) + " " + http.StatusText(status) + "\n", contentType: plainText}
+		p = statusPage(status)
 	}
 
 	w.Header().Set("Cache-Control", "no-store")
 	sendPage(w, status, p)
+}
+
+func statusPage(status int) page {
+	return page{body: strconv.Itoa(status) + " " + http.StatusText(status) + "\n", contentType: plainText}
 }
 
 func (p page) setHeaders(h *message.Header) {
@@ -122,12 +126,4 @@ func oneLeadingSlash(path string) string {
 		path = "/" + path[2:]
 	}
 	return path
-}
-
-// addCharset adds a charset to a Content-Type without parameters, for the same media types as nginx.
-func addCharset(h *message.Header, charset string) {
-	switch media := h.Get("Content-Type"); strings.ToLower(media) {
-	case "text/html", "text/xml", "text/plain", "text/javascript", "application/javascript", "application/rss+xml":
-		h.Set("Content-Type", media+"; charset="+charset)
-	}
 }

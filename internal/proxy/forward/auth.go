@@ -17,10 +17,11 @@ type authState struct {
 	verdicts     []verdict
 }
 
-// A verdict is the result of one check. A list of users or the URI of an auth_request identifies the check.
+// A verdict is the result of one check. A list of users or the URI and method of an auth_request
+// identify the check.
 type verdict struct {
-	users *htpasswd.List
-	uri   string
+	users       *htpasswd.List
+	uri, method string
 
 	refusal   int      // a status; 0 admits the request
 	challenge []string // WWW-Authenticate, for status 401
@@ -49,7 +50,7 @@ func (x *exchange) authorize(guards ...*model.Guards) bool {
 		}
 
 		uri := x.config.auth.uris[g.AuthRequest].Expand(&x.request)
-		v := x.decide(verdict{uri: uri}, x.checkAuthRequest)
+		v := x.decide(verdict{uri: uri, method: x.request.Method}, x.checkAuthRequest)
 		if !x.enforce(v) {
 			return false
 		}
@@ -61,7 +62,7 @@ func (x *exchange) authorize(guards ...*model.Guards) bool {
 // decide calls check to complete v. If the request has had the same check, it returns the earlier verdict.
 func (x *exchange) decide(v verdict, check func(*verdict)) verdict {
 	i := slices.IndexFunc(x.auth.verdicts, func(earlier verdict) bool {
-		return earlier.users == v.users && earlier.uri == v.uri
+		return earlier.users == v.users && earlier.uri == v.uri && earlier.method == v.method
 	})
 	if i < 0 {
 		i = len(x.auth.verdicts)

@@ -92,7 +92,6 @@ func forSubrequest(a route.Actions) *route.Actions {
 	a.ErrorPages = nil
 	a.ResponseEdits = nil
 	a.Compress = nil
-	a.AccelRedirect = nil
 	return &a
 }
 
@@ -119,6 +118,7 @@ func (a *authAnswer) Write(p []byte) (int, error) {
 }
 
 func (*authAnswer) Flush() error                  { return nil }
+func (*authAnswer) SetReason(message.Reason)      {}
 func (*authAnswer) SetTrailer(message.Header)     {}
 func (*authAnswer) SetReadDeadline(time.Time)     {}
 func (*authAnswer) SetWriteTimeout(time.Duration) {}

@@ -23,11 +23,11 @@ type requestBody struct {
 	// duplex is set for gRPC, where either side may be silent while the other sends.
 	duplex bool
 
-	collected  []byte        // what was read before a server was picked
-	pooled     *[]byte       // where collected goes back to its pool
-	spooled    *spool.Buffer // has the whole body instead of collected; may be nil
-	streamed   bool          // the body was passed on without a copy, so it can't be sent again
-	stopUpload func()        // nil unless a goroutine sends the body to an HTTP/1.1 server
+	collected []byte        // what was read before a server was picked
+	pooled    *[]byte       // where collected goes back to its pool
+	spooled   *spool.Buffer // has the whole body instead of collected; may be nil
+	streamed  bool          // the body was passed on without a copy, so it can't be sent again
+	upload    *upload       // may be nil
 
 	// interrupted is set if the client was still there when stop was called. The request's context
 	// can't show that, because net/http cancels it after any failed read.

@@ -26,7 +26,8 @@ type Config struct {
 	pools   map[string]*pool
 	auth    authConfig
 
-	needsID bool // a template uses {request_id}
+	needsID       bool // a template uses {request_id}
+	needsUpstream bool // a template uses {upstream.NAME} or {previous.NAME}
 
 	buffers           model.Buffers
 	cacheSize         int64
@@ -61,6 +62,11 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 		buffers:           c.Buffers,
 		pages:             map[string]page{},
 		pools:             map[string]*pool{},
+	}
+
+	logFormat, _ := route.ParseLogFormat(c.AccessLog.Format) // proxyconf has checked it
+	for _, variable := range []string{"upstream", "previous"} {
+		ready.needsUpstream = ready.needsUpstream || table.Uses(variable) || logFormat.Uses(variable)
 	}
 
 	bad := ready.auth.prepare(c, h.options.Log)

@@ -28,6 +28,7 @@ type exchange struct {
 	timeout time.Duration
 	detour  detour
 	auth    authState
+	accel   accelState
 
 	in      requestBody
 	out     responseWriter

@@ -91,8 +91,8 @@ func (x *exchange) tryFastCGI() error {
 	conn := fastcgi.NewConn(socket, x.serverRead(), x.serverWrite())
 	defer x.endScript(conn)
 
-	stopWatching := afterClientLeft(a.r.Context, conn.Abort)
-	defer stopWatching()
+	a.script = scriptBody{conn, afterClientLeft(a.r.Context, conn.Abort)}
+	defer a.script.unwatch()
 
 	body, size := x.in.whole()
 	if err := conn.Send(x.params(size), body, size); err != nil {
@@ -100,6 +100,10 @@ func (x *exchange) tryFastCGI() error {
 	}
 
 	response, err := conn.ReadResponse(a.r.Method, a.w.Header(), a.r.Text)
+	if err == nil && !x.replaces(response.Status, a.w.Header()) {
+		err = conn.CheckBody() // nothing has left yet, so the client can get an error
+	}
+
 	a.received = conn.Received()
 	if err != nil {
 		return err
@@ -109,7 +113,8 @@ func (x *exchange) tryFastCGI() error {
 		return errRetryStatus
 	}
 
-	x.relay(response.Status, response.Length, scriptBody{conn})
+	a.w.SetReason(response.Reason)
+	x.relay(response.Status, response.Length, &a.script)
 	return nil
 }
 
@@ -150,6 +155,22 @@ func (x *exchange) endScript(conn *fastcgi.Conn) {
 }
 
 // A scriptBody is a responseBody.
-type scriptBody struct{ *fastcgi.Conn }
+type scriptBody struct {
+	*fastcgi.Conn
+	stopWatching func() // nil once the client may leave
+}
 
-func (scriptBody) Trailer() message.Header { return nil }
+func (*scriptBody) Trailer() message.Header { return nil }
+
+func (b *scriptBody) FinishUpload(respond func()) {
+	b.unwatch()
+	respond()
+	b.AwaitUpload()
+}
+
+func (b *scriptBody) unwatch() {
+	if b.stopWatching != nil {
+		b.stopWatching()
+		b.stopWatching = nil
+	}
+}

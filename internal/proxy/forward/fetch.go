@@ -23,6 +23,7 @@ type attempt struct {
 	pick    upstream.Request
 	server  *upstream.Server
 	next    *upstream.Server // holds a slot for the following attempt
+	script  scriptBody       // only for FastCGI
 
 	outcome  upstream.Outcome
 	received bool        // the server has sent something
@@ -154,6 +155,7 @@ func (x *exchange) accept(status int) bool {
 	a := &x.attempt
 	x.FirstByte = time.Since(x.Start)
 	x.ServerStatus = status
+	x.request.Server = x.ServerName
 	x.reportResponse(status)
 
 	// If no other server can take the request, the client gets this response after all.

@@ -174,6 +174,13 @@ func (x *exchange) editResponse(h *message.Header, status int) {
 			h.Del(edit.Name)
 		}
 
+		// A block removes a file server's header so that the application's header counts.
+		if edit.Op == model.Remove && !x.out.own {
+			for inherited := range x.detour.spared.Values(edit.Name) {
+				h.Add(edit.Name, inherited)
+			}
+		}
+
 		if edit.Op != model.Remove && value != "" {
 			*h = append(*h, message.Field{Name: edit.Name, Value: value, Spelling: edit.Spelling})
 			for _, cookie := range edit.Value.MoreCookies(&x.request) {

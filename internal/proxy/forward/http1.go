@@ -59,8 +59,8 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 		}
 	}()
 
-	// A body of unknown length gets a length if all of it has arrived, unless it has trailers.
-	chunked := x.Request.ContentLength < 0 && (!x.in.ended || x.sendsTrailers())
+	// A body of unknown length gets a length if all of it has arrived. Trailers need chunks.
+	chunked := x.Request.ContentLength < 0 && !x.in.ended || x.sendsTrailers()
 	x.wire = x.appendHead(x.wire[:0], chunked)
 	x.wire = x.appendBody(x.wire, x.in.collected, chunked, x.in.ended)
 
@@ -69,11 +69,16 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 	if inMemory {
 		conn.SendAndWait(x.wire)
 	} else {
-		x.in.stopUpload = x.upload(conn, chunked)
+		x.startUpload(conn, chunked)
 	}
 
 	response, err := x.readResponse(conn)
-	if err == nil && response.Length > 0 && x.repeatable() {
+	_, unclearEnd := errors.AsType[http1.FramingError](err)
+	switch {
+	case err != nil && !unclearEnd:
+	case x.replaces(response.Status, a.w.Header()):
+		err = nil // nobody will read the body
+	case err == nil && response.Length > 0 && x.repeatable():
 		// The client gets the header with the body's first byte, so until then another server can take over.
 		err = conn.AwaitBody()
 	}
@@ -88,9 +93,10 @@ func (x *exchange) roundTrip(conn *http1.Conn) error {
 	}
 
 	if response.Status == http.StatusSwitchingProtocols {
-		return x.tunnel(conn)
+		return x.tunnel(conn, response.Reason)
 	}
 
+	a.w.SetReason(response.Reason)
 	x.relay(response.Status, response.Length, conn)
 	return nil
 }

@@ -51,8 +51,9 @@ func (x *exchange) tryHTTP2() error {
 	request := s.request(ctx, x, &interim)
 
 	transport := http.RoundTripper(a.pool.http2)
-	if a.pool.SendProxy != 0 {
-		// The PROXY protocol header names one client, so the connection is not shared.
+	if a.pool.SendProxy != 0 || request.Trailer != nil {
+		// The connection is not shared. The PROXY protocol header names one client, and trailers that follow an
+		// early answer make some servers close the whole connection.
 		conn, err := a.pool.http2.NewClientConn(request.Context(), "http", request.URL.Host)
 		if err != nil {
 			return cmp.Or(context.Cause(ctx), err)
@@ -91,6 +92,11 @@ func (x *exchange) tryHTTP2() error {
 		length = 1 // trailers may still follow, and only a read finds them
 	}
 
+	// HTTP/1.1 has trailers only after chunks.
+	if len(response.Trailer) > 0 && length != 0 && a.r.Version == message.HTTP11 {
+		h.Del("Content-Length")
+	}
+
 	x.relay(response.StatusCode, length, s)
 	return nil
 }
@@ -110,6 +116,7 @@ func (s *stream) request(ctx context.Context, x *exchange, interim *interimRelay
 	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
 		GotConn:              func(httptrace.GotConnInfo) { s.connected(x) },
 		GotFirstResponseByte: func() { s.received.Store(true) },
+		WroteRequest:         s.wroteRequest,
 		Got1xxResponse:       interim.pass,
 	})
 

@@ -6,6 +6,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // rewriteLocation turns a server's redirect into the client's terms.
@@ -17,7 +18,14 @@ func (x *exchange) rewriteLocation(h *message.Header) {
 	if location := h.Get("Location"); location != "" {
 		h.Set("Location", x.publicLocation(location))
 	}
+
+	if parts := refresh.FindStringSubmatch(h.Get("Refresh")); parts != nil {
+		h.Set("Refresh", parts[1]+x.publicLocation(parts[2]))
+	}
 }
+
+// refresh splits a Refresh header before its URL.
+var refresh = lazy.Compile(`(?i)^(.*?url=)(.+)`)
 
 // publicLocation applies the first of the rule's Locations that matches, or else reverses replace_prefix.
 func (x *exchange) publicLocation(location string) string {

@@ -52,6 +52,13 @@ func (x *exchange) findErrorPage(status int, fromServer bool) int {
 	})
 }
 
+// withholds reports whether a server's response must not reach the client, even if no error page can replace it.
+func (x *exchange) withholds(status int) bool {
+	return slices.ContainsFunc(x.actions.ErrorPages, func(p model.ErrorPage) bool {
+		return p.Always && slices.Contains(p.Statuses, status)
+	})
+}
+
 // errorPage returns the page that replaces the body of a response with this status. Error pages that
 // change more than the body are left to followErrorPage.
 func (x *exchange) errorPage(status int, fromServer bool) (page, bool) {

@@ -24,6 +24,10 @@ type responseBody interface {
 	Trailer() message.Header
 	Abort()   // ends a Read on another goroutine
 	Release() // frees the connection; relay calls it together with x.release, after io.EOF
+
+	Uploading() bool // the server still lacks a part of the request's body
+	// FinishUpload calls respond, and then waits for the upload, even if the client leaves. It comes after io.EOF.
+	FinishUpload(respond func())
 }
 
 // relay passes on a response whose headers are in the attempt's writer. A length of -1 is unknown.
@@ -33,12 +37,12 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 	h := w.Header()
 	dropHopByHop(h)
 
-	f := x.newFeed(body, h)
+	f := x.newFeed(body, status, h)
 	defer f.close()
 
 	w.WriteHeader(status)
-	if x.out.replaced && x.direct() {
-		// An error page or a detour has replaced the response, and no cache needs the body.
+	if x.out.replaced {
+		// An error page or a detour has replaced the response, and the cache stores no such response.
 		return
 	}
 
@@ -49,8 +53,13 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 	}
 
 	f.trailer.DeleteFunc(func(name string) bool { return !httpguts.ValidTrailerHeader(name) })
-	if len(f.trailer) > 0 && !x.out.replaced {
+	if len(f.trailer) > 0 {
 		w.SetTrailer(f.trailer)
+	}
+
+	if f.early {
+		body.FinishUpload(func() { _ = w.Flush() }) // the server gets the body even if the client has left
+		f.releaseServer()
 	}
 }
 

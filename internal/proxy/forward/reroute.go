@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
@@ -20,11 +20,13 @@ type detour struct {
 	pending    bool
 	uri, label string
 	asGET      bool
+	byServer   bool // X-Accel-Redirect has asked for the reroute
 	page       *page
 	location   string
 
 	status    int            // replaces the next response's status; 0 for none
 	inherited message.Header // headers that the next response takes from the replaced response
+	spared    message.Header // inherited headers that stay when a block removes those of a second server
 	count     int            // detours so far
 
 	failing       bool             // the response that begins is an error of the proxy's own
@@ -51,51 +53,35 @@ func (x *exchange) divert(status int) bool {
 	if x.actions == nil {
 		return false
 	}
-	if x.followAccel(h) || x.followErrorPage(status, h) {
+	if !x.out.own {
+		x.readServerHeader(h)
+	}
+
+	if x.followErrorPage(status, h) || x.withhold(status, h) || x.followAccel(status, h) {
+		x.request.PreviousHeader = x.request.UpstreamHeader
 		return true
 	}
 
-	// If the detour itself has failed, the client gets that error unchanged.
+	x.hideAccel(h)
+
+	// If the detour itself has failed, the client gets that error. A session's new cookie must still arrive.
 	if d.failing {
-		d.inherited = nil
+		d.keepCookies()
 	} else if d.status != 0 && message.HasBody(status) {
 		x.Status = d.status
 	}
 
-	// Inherited headers win, but the cookies of both responses are sent.
 	if d.inherited != nil {
-		h.DeleteFunc(func(name string) bool { return name != "Set-Cookie" && d.inherited.Has(name) })
-		*h = slices.Insert(*h, 0, d.inherited...)
+		d.passOn(h, !x.out.own)
 	}
 
-	if x.actions.Charset != "" {
-		addCharset(h, x.actions.Charset)
-	}
-
+	x.setCharset(h)
 	return false
 }
 
-// followAccel prepares the reroute that a server requests with X-Accel-Redirect, and reports whether
-// there is one. The next response inherits the same headers as in nginx.
-func (x *exchange) followAccel(h *message.Header) bool {
-	if !isOn(x.actions.AccelRedirect) || x.out.own {
-		return false
-	}
-
-	to := h.Get("X-Accel-Redirect")
-	if to == "" {
-		return false
-	}
-
-	if label, ok := strings.CutPrefix(to, "@"); ok && x.canResend() {
-		x.reroute("", label)
-	} else {
-		x.reroute(to, "")
-		x.detour.asGET = true
-	}
-
-	x.detour.inherit(h, "Content-Type", "Content-Disposition", "Set-Cookie", "Cache-Control", "Expires")
-	return true
+// replaces reports whether the client gets something else than the body of a server's response.
+func (x *exchange) replaces(status int, h *message.Header) bool {
+	return x.findErrorPage(status, true) >= 0 || x.withholds(status) || x.accelTarget(status, h) != ""
 }
 
 // followErrorPage prepares the detour to an error page that changes more than the body, and reports
@@ -103,7 +89,7 @@ func (x *exchange) followAccel(h *message.Header) bool {
 func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	d := &x.detour
 	ownAnswer := x.out.own && !d.failing
-	if d.usedErrorPage || ownAnswer {
+	if ownAnswer {
 		return false
 	}
 
@@ -118,6 +104,9 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	switch {
 	case p.Redirect != "":
 		d.location = safeLocation(p.Redirect, to.URI.Expand(&x.request))
+		if d.location == "" {
+			return false
+		}
 		status = http.StatusFound
 	case p.Reroute == nil:
 		d.page = new(x.config.pages[pageKey(p)])
@@ -138,7 +127,7 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	// StatusOfTarget is negative. It becomes 0, which leaves the next response's status as it is.
 	d.status = max(cmp.Or(p.Status, status), 0)
 
-	d.inherited = nil
+	d.keepCookies()
 	d.inherit(h, "Www-Authenticate")
 	if d.status == x.Status {
 		d.inherit(h, "Retry-After", "Allow")
@@ -147,11 +136,54 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	return true
 }
 
+// withhold prepares the proxy's own text for a server's error that has got no error page, and must not reach the
+// client. It reports whether that is so.
+func (x *exchange) withhold(status int, h *message.Header) bool {
+	if x.out.own || !x.withholds(status) {
+		return false
+	}
+
+	p, ok := x.errorPage(status, true)
+	if !ok {
+		p = statusPage(status)
+	}
+
+	d := &x.detour
+	d.pending = true
+	d.page = &p
+	d.status = status
+	d.keepCookies()
+	d.inherit(h, "Www-Authenticate")
+
+	return true
+}
+
 // inherit saves the named headers of h for the next response.
 func (d *detour) inherit(h *message.Header, names ...string) {
 	fields := slices.Clone(*h)
 	fields.DeleteFunc(func(name string) bool { return !slices.Contains(names, name) })
-	d.inherited.Update(fields)
+
+	d.inherited.DeleteFunc(func(name string) bool { return !addsUp(name) && fields.Has(name) })
+	d.inherited = append(d.inherited, fields...)
+}
+
+// addsUp reports whether the client gets a header's values from all responses. Each may forbid shared caches.
+func addsUp(name string) bool { return name == "Set-Cookie" || name == "Cache-Control" }
+
+// keepCookies forgets the other inherited headers, which don't describe an error.
+func (d *detour) keepCookies() {
+	d.inherited.DeleteFunc(func(name string) bool { return name != "Set-Cookie" })
+	d.spared = nil
+}
+
+// passOn adds the inherited headers to h. They replace those of h, apart from a second server's Content-Type.
+func (d *detour) passOn(h *message.Header, fromServer bool) {
+	if fromServer && h.Has("Content-Type") {
+		d.inherited.Del("Content-Type")
+	}
+
+	h.DeleteFunc(func(name string) bool { return !addsUp(name) && d.inherited.Has(name) })
+	*h = slices.Insert(*h, 0, d.inherited...)
 }
 
 // canResend reports whether another action can still get the request's whole body.
@@ -180,22 +212,45 @@ func (x *exchange) follow() {
 			x.Err = errLoop
 			d.final = true
 			x.refuse(http.StatusInternalServerError)
-		case !x.request.Reroute(next.uri, next.label):
-			x.refuse(http.StatusBadRequest)
 		default:
-			if next.asGET {
-				x.becomeGET()
-			}
-			match := x.lookup()
-			x.run(&match)
+			x.runReroute(&next)
 		}
 	}
+}
+
+// runReroute looks the rules up again, and runs the rule that matches.
+func (x *exchange) runReroute(d *detour) {
+	switch moved := x.request.Reroute(d.uri, d.label); {
+	case !moved && d.byServer:
+		x.refuse(http.StatusNotFound)
+		return
+	case !moved:
+		x.refuse(http.StatusBadRequest)
+		return
+	}
+
+	if d.asGET {
+		x.becomeGET()
+	}
+
+	before := x.Rule
+	match := x.lookup()
+
+	// Otherwise the server would get the same request, perhaps a payment, ten more times.
+	if d.byServer && d.uri == "" && x.Rule == before {
+		x.Err = fmt.Errorf("%s: no other block has the label %.40q", model.AccelRedirect, d.label)
+		x.refuse(http.StatusInternalServerError)
+		return
+	}
+
+	x.run(&match)
 }
 
 // clearPending forgets the pending detour, but not the status and the headers for its response.
 func (d *detour) clearPending() {
 	d.pending = false
 	d.asGET = false
+	d.byServer = false
 	d.page = nil
 	d.location = ""
 	d.failing = false

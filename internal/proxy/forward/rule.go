@@ -154,6 +154,7 @@ func (x *exchange) usePool(name string) {
 	x.ServerName = ""
 	x.Retries = 0
 	x.Cache = ""
+	x.request.UpstreamHeader = nil
 
 	if x.cacheable() {
 		x.serveCached()

@@ -1,7 +1,6 @@
 package forward
 
 import (
-	"io"
 	"net/http"
 	"slices"
 	"strconv"
@@ -9,7 +8,6 @@ import (
 
 	"golang.org/x/net/http/httpguts"
 
-	"github.com/drover-lvs/drover/internal/proxy/http1"
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
 
@@ -130,7 +128,8 @@ func (x *exchange) sendsTrailers() bool {
 // hasTrailers reports whether the client has announced or sent trailers.
 func (x *exchange) hasTrailers() bool {
 	r := x.Request
-	if r.Body == nil {
+	// Only HTTP/2 can have trailers beside a length.
+	if r.Body == nil || r.ContentLength >= 0 && r.Version != message.HTTP2 {
 		return false
 	}
 	if r.Header.Has("Trailer") {
@@ -165,71 +164,4 @@ func (x *exchange) trailerNames() (names []string) {
 
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), x.dropsTrailer)
-}
-
-// upload sends x.wire and the rest of a large body on another goroutine, as the server may answer at any time. The
-// returned function ends the upload and waits for it.
-func (x *exchange) upload(conn *http1.Conn, chunked bool) (stop func()) {
-	var rest io.Reader = &x.in
-	if x.in.spooled != nil {
-		rest, _ = x.in.whole()
-	} else {
-		x.in.streamed = true
-	}
-
-	conn.BeginUpload()
-
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		defer conn.EndUpload()
-
-		x.writeRequest(conn, rest, chunked)
-	}()
-
-	return func() {
-		select {
-		case <-done:
-		default:
-			// The goroutine may be blocked on the server or on the client.
-			conn.Abort()
-			x.in.stop()
-			<-done
-		}
-	}
-}
-
-// writeRequest writes x.wire and then rest, until rest ends or either side fails.
-func (x *exchange) writeRequest(conn *http1.Conn, rest io.Reader, chunked bool) {
-	buffer := copyBuffers.Get().(*[copySize]byte)
-	defer copyBuffers.Put(buffer)
-
-	part := x.wire
-	last := false
-	for {
-		if _, err := conn.Write(part); err != nil || last {
-			return
-		}
-
-		n, err := rest.Read(buffer[:])
-		last = err == io.EOF
-		if err != nil && !last {
-			conn.Abort() // the server must not take the body for complete
-			return
-		}
-
-		part = buffer[:n]
-		if chunked {
-			x.wire = x.appendBody(x.wire[:0], part, true, last)
-			part = x.wire
-		}
-	}
-}
-
-// endUpload ends the attempt's upload, if it has one.
-func (b *requestBody) endUpload() {
-	if b.stopUpload != nil {
-		b.stopUpload()
-		b.stopUpload = nil
-	}
 }

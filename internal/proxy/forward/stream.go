@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -30,6 +31,10 @@ type stream struct {
 	trailer   http.Header // of the request
 	reads     sync.WaitGroup
 
+	uploading atomic.Bool     // the Transport has yet to write a part of the request
+	uploaded  chan struct{}   // signals that uploading has changed
+	done      <-chan struct{} // of the request's context
+
 	mu          sync.Mutex // guards the fields below, as the Transport's goroutines may outlive the exchange
 	x           *exchange  // nil once the client's body is out of reach
 	reading     bool
@@ -47,8 +52,14 @@ func newStream(x *exchange) (context.Context, *stream) {
 		writeTimeout: x.serverWrite(),
 		duplex:       x.in.duplex,
 		cancel:       cancel,
+		done:         ctx.Done(),
 	}
-	s.sending.Store(x.attempt.r.ContentLength != 0 && !s.duplex)
+
+	// A gRPC call ends with its response, whatever the client still has to send.
+	if x.attempt.r.ContentLength != 0 && !s.duplex {
+		s.sending.Store(true)
+		s.uploaded = make(chan struct{}, 1)
+	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,6 +84,7 @@ func newStream(x *exchange) (context.Context, *stream) {
 // connected runs on the handler's goroutine, before the request is sent.
 func (s *stream) connected(x *exchange) {
 	s.idleTimer.Reset(s.timeout())
+	s.uploading.Store(s.uploaded != nil)
 	x.Connect = time.Since(x.Start)
 
 	// The Transport will read the rest of the body, which then can't be sent again.
@@ -139,6 +151,34 @@ func (s *stream) Read(p []byte) (int, error) {
 func (s *stream) Abort() {
 	s.cancel(context.Canceled)
 	s.detach()
+}
+
+func (s *stream) Uploading() bool { return s.uploading.Load() }
+
+// wroteRequest runs when the Transport has written the whole request, or has given up.
+func (s *stream) wroteRequest(httptrace.WroteRequestInfo) {
+	s.uploading.Store(false)
+	select {
+	case s.uploaded <- struct{}{}:
+	default:
+	}
+}
+
+func (s *stream) FinishUpload(respond func()) {
+	s.unwatch()
+	respond()
+
+	s.sending.Store(true)
+	s.relaying.Store(false)
+	s.idleTimer.Reset(s.writeTimeout)
+
+	for s.Uploading() {
+		select {
+		case <-s.uploaded:
+		case <-s.done:
+			return
+		}
+	}
 }
 
 // Release has nothing to do: the Transport frees a stream that has ended.

@@ -25,7 +25,7 @@ const minTunnelTimeout = time.Hour
 // upgradeOf returns the protocols that a request may switch to (RFC 9110, Section 7.8). It returns ""
 // if a protocol carries further HTTP requests, because these requests would pass no guard.
 func upgradeOf(r *message.Request) string {
-	if r.Version != message.HTTP11 || r.ContentLength != 0 || !r.Header.HasToken("Connection", "upgrade") {
+	if r.Version != message.HTTP11 || !r.Header.HasToken("Connection", "upgrade") {
 		return ""
 	}
 
@@ -41,12 +41,18 @@ func upgradeOf(r *message.Request) string {
 }
 
 // tunnel passes on a 101 response, and then copies in both directions until the connections end.
-func (x *exchange) tunnel(conn *http1.Conn) error {
+func (x *exchange) tunnel(conn *http1.Conn, reason message.Reason) error {
 	h := x.out.Header()
 	protocol := h.Get("Upgrade")
 	requested := x.upgrade != "" && protocol != "" && httpguts.HeaderValuesContainsToken([]string{x.upgrade}, protocol)
 	if !requested {
 		return fmt.Errorf("the server switched to %.40q, which the client did not ask for", protocol)
+	}
+
+	// The new protocol begins after the request's body.
+	x.in.awaitUpload()
+	if ended, err := x.in.state(); !ended {
+		return cmp.Or(err, errors.New("the server switched protocols, and did not take the request's body"))
 	}
 
 	x.handler.tunnels.Add(1)
@@ -64,11 +70,13 @@ func (x *exchange) tunnel(conn *http1.Conn) error {
 	server, fromServer := conn.Hijack()
 
 	dropHopByHop(h)
+	x.readServerHeader(h)
+	x.hideAccel(h)
 	x.out.edit(h, http.StatusSwitchingProtocols)
 	h.Del("Content-Length")
 	h.Update(message.Header{{Name: "Connection", Value: "Upgrade"}, {Name: "Upgrade", Value: protocol}})
 
-	head := []byte("HTTP/1.1 101 Switching Protocols\r\n")
+	head := []byte("HTTP/1.1 101 " + reason.For(x.Status) + "\r\n")
 	for _, f := range *h {
 		head = appendField(head, f.Spelled(), f.Value)
 	}
@@ -156,12 +164,11 @@ func (t *tunnel) copy(to, from side, first []byte) (total int64) {
 func (t *tunnel) copyOnce(to, from side, buffer []byte) (int, error) {
 	readsBefore := t.reads.Load()
 
-	timeout := t.timeout
+	// The flag is read after the deadline is set, or that deadline could replace the one of a half-close.
+	_ = from.SetReadDeadline(time.Now().Add(t.timeout))
 	if t.halfClosed.Load() {
-		timeout = from.readTimeout
+		_ = from.SetReadDeadline(time.Now().Add(from.readTimeout))
 	}
-
-	_ = from.SetReadDeadline(time.Now().Add(timeout))
 
 	n, err := from.Read(buffer)
 	if n > 0 {

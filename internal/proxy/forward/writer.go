@@ -29,6 +29,7 @@ type responseWriter struct {
 	cookie   string // Set-Cookie for persistence
 	replaced bool   // an error page was sent, and the body is dropped
 	diverted bool   // nothing was sent: the response is dropped, and the request is rerouted
+	reason   message.Reason
 	gzip     *gzip.Writer
 	hijacked bool
 	cut      bool  // the server's response broke off
@@ -37,9 +38,13 @@ type responseWriter struct {
 
 func (w *responseWriter) Header() *message.Header { return w.client.Header() }
 
+func (w *responseWriter) SetReason(r message.Reason) { w.reason = r }
+
 func (w *responseWriter) SetTrailer(h message.Header) {
-	w.endGzip()
-	w.client.SetTrailer(h)
+	if !w.replaced {
+		w.endGzip()
+		w.client.SetTrailer(h)
+	}
 }
 
 // WriteHeader begins the final response, unless a detour replaces it. It ignores interim statuses and further calls.
@@ -81,6 +86,15 @@ func (w *responseWriter) WriteHeader(status int) {
 		w.startGzip(status, h)
 	}
 
+	if !w.own && !w.replaced {
+		w.client.SetReason(w.reason)
+	}
+
+	// HTTP/2 would refuse the other requests that the client has already sent.
+	if keep := x.transfer().ClientKeepAlive; keep != nil && !*keep && x.Request.Version != message.HTTP2 {
+		w.client.CloseAfter()
+	}
+
 	w.client.SetWriteTimeout(x.clientWrite())
 	w.client.WriteHeader(status)
 
@@ -93,6 +107,7 @@ func (w *responseWriter) WriteHeader(status int) {
 func (w *responseWriter) restart() {
 	w.Header().Reset()
 	w.x.Status = 0
+	w.reason = message.Reason{}
 	w.own = false
 	w.replaced = false
 	w.diverted = false
@@ -148,12 +163,16 @@ type toClient struct{ *responseWriter }
 func (w toClient) Write(p []byte) (written int, err error) {
 	for len(p) > 0 && w.err == nil {
 		var n int
-		n, w.err = w.client.Write(p[:min(len(p), maxPerWrite)])
+		if n, w.err = w.x.pace(); w.err != nil {
+			break
+		}
+
+		n, w.err = w.client.Write(p[:min(len(p), n)])
+		w.x.BytesOut += int64(n)
 		written += n
 		p = p[n:]
 	}
 
-	w.x.BytesOut += int64(written)
 	return written, w.err
 }
 
@@ -175,7 +194,7 @@ func (w *responseWriter) Flush() error {
 // canSplice reports whether the body goes unchanged to a plain TCP connection.
 func (w *responseWriter) canSplice() bool {
 	_, ok := w.client.(io.ReaderFrom)
-	return ok && w.x.Request.TLS == nil && w.gzip == nil && !w.replaced
+	return ok && w.x.Request.TLS == nil && w.gzip == nil && !w.replaced && w.x.accel.rate == 0
 }
 
 // toSocket is an http1.Sink.

@@ -143,7 +143,7 @@ func (x *request1) appendHead(b []byte, status int) []byte {
 
 	b = strconv.AppendInt(b, int64(status), 10)
 	b = append(b, ' ')
-	b = append(b, http.StatusText(status)...)
+	b = append(b, x.reason.For(status)...)
 	b = append(b, "\r\n"...)
 
 	for i := range x.header {

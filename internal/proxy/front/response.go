@@ -32,6 +32,7 @@ type exchange struct {
 
 	header, trailer message.Header
 	status          int
+	reason          message.Reason
 	length          int64 // from Content-Length, or -1
 	written         int64
 	pending         []byte // the start of the body, until the header is sent
@@ -58,6 +59,7 @@ func (x *exchange) reset() {
 
 	x.trailer = nil
 	x.status = 0
+	x.reason = message.Reason{}
 	x.written = 0
 	x.pending = x.pending[:0]
 	x.headerSent = false
@@ -65,6 +67,7 @@ func (x *exchange) reset() {
 }
 
 func (x *exchange) Header() *message.Header         { return &x.header }
+func (x *exchange) SetReason(r message.Reason)      { x.reason = r }
 func (x *exchange) SetTrailer(h message.Header)     { x.trailer = h }
 func (x *exchange) SetWriteTimeout(d time.Duration) { x.timeout = d }
 

@@ -35,6 +35,9 @@ func (c *standardClient) SetWriteTimeout(d time.Duration) { c.timeout = d }
 func (c *standardClient) CloseAfter()                     { c.closeAfter = true }
 func (c *standardClient) Trailer() message.Header         { return message.HeaderOf(c.r.Trailer) }
 
+// SetReason does nothing, because net/http always sends its own text.
+func (c *standardClient) SetReason(message.Reason) {}
+
 func (c *standardClient) Read(p []byte) (int, error) {
 	n, err := c.r.Body.Read(p)
 	if err == io.EOF {

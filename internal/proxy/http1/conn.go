@@ -102,6 +102,27 @@ func (c *Conn) EndUpload() {
 	_ = c.conn.SetReadDeadline(time.Now()) // wakes the reader, which sets its own deadline
 }
 
+// Uploading reports whether a part of the request's body is still to be sent.
+func (c *Conn) Uploading() bool { return c.uploading.Load() }
+
+// FinishUpload lets an upload go on after the whole response. It calls respond, and then waits until the upload ends
+// or the server closes the connection.
+func (c *Conn) FinishUpload(respond func()) {
+	// A client that has sent all and has its response may leave.
+	if c.unwatch != nil {
+		c.unwatch()
+	}
+
+	respond()
+
+	// EndUpload ends this read with a deadline.
+	_ = c.conn.SetReadDeadline(time.Time{})
+	if c.Uploading() {
+		c.spoiled.Store(true)
+		_, _ = io.Copy(io.Discard, c.stream)
+	}
+}
+
 // Abort closes the connection, which ends any read or write. Any goroutine may call it.
 func (c *Conn) Abort() {
 	c.spoiled.Store(true)

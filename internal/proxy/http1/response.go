@@ -19,17 +19,22 @@ const (
 
 // A Response is what the head of a response says besides its headers.
 type Response struct {
-	Status int
+	message.Reason
 	Length int64 // of the body that follows; -1 if unknown
 }
 
+// A FramingError means that a response has a valid status and header, but no clear end.
+type FramingError struct{ error }
+
+func (e FramingError) Unwrap() error { return e.error }
+
 // ReadResponse reads the head of the next response, which may be an interim one, and adds its
-// headers to the empty h. Their strings are in text. It refuses a response whose end is ambiguous
-// (RFC 9112, Section 6.3).
+// headers to the empty h. Their strings are in text. It returns a FramingError together with a
+// response whose end is ambiguous (RFC 9112, Section 6.3).
 func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text) (Response, error) {
 	head := message.Head{In: c.in, Text: text, Bytes: maxHead, Lines: maxLines, Lenient: true}
 	line, err := head.Line()
-	status, ok := parseStatus(line)
+	reason, http11, ok := parseStatusLine(line)
 	if err == nil && !ok {
 		return Response{}, fmt.Errorf("bad status line %.40q", line)
 	} else if err == nil {
@@ -41,10 +46,10 @@ func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text
 		return Response{}, err
 	}
 
-	http11 := line[7] == '1'
+	status := reason.Status
 	length, chunked, err := framing(h, http11)
 	if err != nil {
-		return Response{}, err
+		return Response{reason, -1}, FramingError{err}
 	}
 
 	c.keepAlive = keepAlive(*h, http11, c.key.idleTime())
@@ -59,26 +64,31 @@ func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text
 		length = 0
 	case chunked:
 		c.Body = message.Body{In: c.in, Chunked: true, Lenient: true}
-		return Response{status, -1}, nil
+		return Response{reason, -1}, nil
 	case length < 0:
 		c.keepAlive = 0
 	}
 
 	c.Body = message.Body{In: c.in, Left: length}
-	return Response{status, length}, nil
+	return Response{reason, length}, nil
 }
 
-func parseStatus(line string) (int, bool) {
-	if !strings.HasPrefix(line, "HTTP/1.1 ") && !strings.HasPrefix(line, "HTTP/1.0 ") {
-		return 0, false
-	}
-	code, _, _ := strings.Cut(strings.TrimLeft(line[len("HTTP/1.1 "):], " "), " ")
-	status, err := strconv.Atoi(code)
-	return status, err == nil && len(code) == 3 && status >= 100
+// parseStatusLine reads a line such as "HTTP/1.1 200 OK". A later version counts as 1.1: some applications repeat
+// the version by which their client has reached the proxy.
+func parseStatusLine(line string) (reason message.Reason, http11, ok bool) {
+	version, rest, _ := strings.Cut(line, " ")
+	major, minor, known := http.ParseHTTPVersion(version)
+	reason, ok = message.ParseStatus(strings.TrimLeft(rest, " "))
+
+	return reason, major > 1 || minor > 0, ok && known && major > 0
 }
 
 // framing returns how a body ends. The length is -1 if h states none.
 func framing(h *message.Header, http11 bool) (length int64, chunked bool, err error) {
+	if message.IsWord(h.Join("Transfer-Encoding", ", "), "identity") { // RFC 2616 had this name for no encoding
+		h.Del("Transfer-Encoding")
+	}
+
 	chunked, err = h.Chunked()
 	switch {
 	case !chunked && err == nil:

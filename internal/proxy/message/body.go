@@ -118,6 +118,11 @@ func (b *Body) readChunkLine() error {
 	}
 
 	line, ended := bytes.CutSuffix(raw, []byte("\r\n"))
+	if !ended && b.Lenient && !bytes.ContainsRune(raw, ';') {
+		// Only within an extension could a bare LF be meant as text.
+		line, ended = bytes.CutSuffix(raw, []byte("\n"))
+	}
+
 	if ended && b.next == endOfData && len(line) == 0 {
 		b.next = sizeLine
 		return nil
@@ -155,7 +160,7 @@ func (b *Body) readTrailer() error {
 		return err
 	}
 
-	head := Head{In: b.In, Text: new(Text), Bytes: maxChunkLine, Lines: 500, Lenient: b.Lenient, needCRLF: true}
+	head := Head{In: b.In, Text: new(Text), Bytes: maxChunkLine, Lines: 500, Lenient: b.Lenient, needCRLF: !b.Lenient}
 	if b.Lenient {
 		head.Bytes = 256 << 10
 	}

@@ -29,6 +29,7 @@ type Head struct {
 	Text         *Text
 	Bytes, Lines int // that may still come, not counting the first line and the empty one as lines
 	// Lenient lets a value have other control bytes than NUL and CR, as servers send them (RFC 9110, Section 5.5).
+	// It also skips the lines for which IsStray holds.
 	Lenient  bool
 	needCRLF bool
 }
@@ -71,6 +72,10 @@ func (r *Head) fieldLine() (string, error) {
 	}
 
 	line, err := r.Line()
+	if r.Lenient && len(line) > 1 {
+		line = strings.TrimSuffix(line, "\r") // a script in Windows's text mode ends its lines with CR CR LF
+	}
+
 	if !IsValue(line) && (!r.Lenient || strings.ContainsAny(line, "\x00\r")) {
 		return "", malformed("bad header", line)
 	}
@@ -105,6 +110,9 @@ func (r *Head) Fields(h *Header) error {
 
 		colon := strings.IndexByte(line, ':')
 		name, ok := r.Text.Canonical(line[:max(colon, 0)])
+		if !ok && r.Lenient && IsStray(line) {
+			continue
+		}
 		if !ok {
 			return malformed("bad header", line)
 		}
@@ -112,6 +120,15 @@ func (r *Head) Fields(h *Header) error {
 		*h = append(*h, Field{name, Trim(line[colon+1:]), line[:colon]})
 		folded.Reset()
 	}
+}
+
+// IsStray reports whether a server's line that is no valid field can be left out. nginx tolerates the same lines: a
+// repeated status line, and any name without blanks. With a blank, the line may be meant to say where the body ends.
+func IsStray(line string) bool {
+	name, _, _ := strings.Cut(line, ":")
+	hasBlank := strings.ContainsFunc(name, func(c rune) bool { return c <= ' ' || c == 0x7f })
+
+	return name != "" && !hasBlank || strings.HasPrefix(line, "HTTP/")
 }
 
 func isBlank(c byte) bool { return c == ' ' || c == '\t' }

@@ -10,6 +10,8 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strconv"
+	"strings"
 	"sync/atomic"
 	"time"
 )
@@ -56,8 +58,33 @@ type ResponseWriter interface {
 	Header() *Header
 	// WriteHeader sends an interim response at once. A final one may wait for its body.
 	WriteHeader(status int)
+	// SetReason comes before WriteHeader.
+	SetReason(Reason)
 	Flush() error
 	SetTrailer(Header)
+}
+
+// A Reason is the text that a server has sent after a status (RFC 9112, Section 4).
+type Reason struct {
+	Status int
+	Text   string
+}
+
+// For returns the text to send after a status. The server's text fits only the server's status.
+func (r Reason) For(status int) string {
+	if r.Status != status || r.Text == "" || !IsValue(r.Text) {
+		return http.StatusText(status)
+	}
+	return r.Text
+}
+
+// ParseStatus reads three digits and the text after them. It drops the substatus of IIS, as in "403.4 Forbidden".
+func ParseStatus(text string) (Reason, bool) {
+	code, reason, _ := strings.Cut(text, " ")
+	code, _, _ = strings.Cut(code, ".")
+
+	status, err := strconv.Atoi(code)
+	return Reason{status, reason}, err == nil && len(code) == 3 && status >= http.StatusContinue
 }
 
 // A Client is a front's end of one request. If it is an io.ReaderFrom, that lets the kernel copy a

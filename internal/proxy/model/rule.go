@@ -88,8 +88,9 @@ type Actions struct {
 	FastCGI  *FastCGI  // for a Pool that speaks FastCGI; nil means the defaults
 	// Rewrite is the path and query that the server, TryFiles or Files gets. The rules are not looked up again.
 	Rewrite Template
-	// AccelRedirect lets a server reroute the request, by naming a path or @LABEL in X-Accel-Redirect.
+	// AccelRedirect keeps a server's AccelHeaders from the client, and acts on all but those in AccelIgnore.
 	AccelRedirect *bool
+	AccelIgnore   []string
 
 	ReplacePrefix *Prefix  // in the path that the server gets; undone in its Location header
 	Locations     []Prefix // more replacements in Location headers
@@ -119,8 +120,7 @@ type Template string
 // in a Basic Authorization header. The last four describe the script of a FastCGI request.
 //
 // There are also {header.NAME}, {cookie.NAME}, {query.NAME}, {map.NAME}, {auth.NAME},
-// {response.NAME} and {1} to {9}. clean_path and the groups of a Path condition are decoded, so
-// they are escaped again in a Redirect, a Rewrite and a Target.
+// {response.NAME}, {upstream.NAME}, {previous.NAME} and {1} to {9}. Package route says how values are escaped.
 var Variables = []string{
 	"clean_path", "client_ip", "client_port", "forwarded_for", "host", "http_host", "label", "local_ip", "local_port",
 	"method", "original_uri", "path", "protocol", "query", "query_suffix", "request_id", "scheme", "sni", "uri", "user",
@@ -172,6 +172,8 @@ const (
 type ErrorPage struct {
 	Statuses  []int
 	Intercept bool // also the servers' responses
+	// Always keeps such a response from the client even if the page can't be sent, as after another error page.
+	Always bool
 
 	File string
 	Raw  bool // File is a whole HTTP response with its own status, as in HAProxy's errorfile

@@ -12,16 +12,21 @@ import (
 
 var errorPageRow = keyword.Row[block]{
 	Name:    "error_page",
-	Values:  "STATUS... FILE [raw]|reroute TARGET|redirect TEMPLATE [as STATUS|target] [intercept]",
+	Values:  "STATUS... FILE [raw]|reroute TARGET|redirect TEMPLATE [as STATUS|target] [intercept [always]]",
 	Repeats: true,
 	Read:    readErrorPage,
 	Help: "Replaces the proxy's own errors, and with `intercept` also the servers' responses with these statuses. " +
+		"With `always`, such a response gets the proxy's own text if the page can't be sent, as after another error page. " +
 		"A `raw` file is a whole HTTP response, as HAProxy's are. `as` changes the status; `as target` takes the one that the reroute leads to",
 }
 
 func readErrorPage(b *block, l *line) (err error) {
 	var page model.ErrorPage
 	words := l.Statement().Values()
+	if n := len(words); n > 1 && words[n-2] == "intercept" {
+		words, page.Always = cutLastWord(words, "always")
+	}
+
 	words, page.Intercept = cutLastWord(words, "intercept")
 	if n := len(words); n > 2 && words[n-2] == "as" {
 		page.Status = model.StatusOfTarget
@@ -90,5 +95,6 @@ func (p *printer) errorPage(page *model.ErrorPage) {
 
 	words = appendIf(words, page.Status > 0, "as", strconv.Itoa(page.Status))
 	words = appendIf(words, page.Status == model.StatusOfTarget, "as", "target")
-	p.line("error_page", appendIf(words, page.Intercept, "intercept")...)
+	words = appendIf(words, page.Intercept, "intercept")
+	p.line("error_page", appendIf(words, page.Always, "always")...)
 }

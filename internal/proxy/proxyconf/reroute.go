@@ -3,6 +3,7 @@ package proxyconf
 import (
 	"errors"
 	"fmt"
+	"net/textproto"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,8 +34,23 @@ var rerouteRows = keyword.Table[block]{
 		Help: "Gives the request the first of these paths that exists, by default in the folder of `files`. One that ends in a slash must be a folder. " +
 			"If none exists, the request is rerouted, or gets the status. Default: 404",
 	},
-	keyword.Of("accel_redirect", "[on|off]", "Lets a server reroute the request with X-Accel-Redirect. Default: off", optionalSwitch,
+	keyword.Of("accel_redirect", "[on|off]", "Lets a server steer the proxy with [X-Accel headers](#x-accel-headers), as it would steer nginx. Default: off", optionalSwitch,
 		func(b *block) **bool { return &b.Actions.AccelRedirect }),
+	{Name: "accel_ignore", Values: "HEADER...", Help: "X-Accel headers that `accel_redirect` only removes", Read: readAccelIgnore},
+}
+
+func readAccelIgnore(b *block, l *line) error {
+	usage := "some of " + strings.Join(model.AccelHeaders, ", ")
+	words, err := values(l, 1, many, usage)
+	for _, word := range words {
+		name := textproto.CanonicalMIMEHeaderKey(word)
+		if !slices.Contains(model.AccelHeaders, name) {
+			return fmt.Errorf("%q: expected %s", word, usage)
+		}
+		b.Actions.AccelIgnore = append(b.Actions.AccelIgnore, name)
+	}
+
+	return err
 }
 
 func optionalSwitch(l *line) (*bool, error) {
@@ -127,4 +143,6 @@ func (p *printer) reroutes(a *model.Actions) {
 	if a.AccelRedirect != nil {
 		p.line("accel_redirect", appendIf(nil, !*a.AccelRedirect, "off")...)
 	}
+
+	p.list("accel_ignore", a.AccelIgnore...)
 }

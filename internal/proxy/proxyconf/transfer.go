@@ -18,6 +18,8 @@ var transferRows = keyword.Table[block]{
 	keyword.Of("pass_all_headers", "[on|off]", "Passes on request headers with `_` or `.` in their names, unless PHP would take one for "+
 		"a header that the proxy sets or removes. Default: off", transferSwitch,
 		func(b *block) **bool { return &b.Actions.Transfer.AllHeaders }),
+	keyword.Of("client_keepalive", "[on|off]", "Keeps an HTTP/1 client's connection open after the response. Default: on", transferSwitch,
+		func(b *block) **bool { return &b.Actions.Transfer.ClientKeepAlive }),
 	keyword.Of("client_read_timeout", "TIME", "The longest silence of a client within its body. Default: `timeout`", timeout,
 		func(b *block) *time.Duration { return &b.Actions.Transfer.ClientRead }),
 	keyword.Of("client_write_timeout", "TIME", "The longest pause of a client in taking a response. Default: `timeout`", timeout,
@@ -56,6 +58,7 @@ func (p *printer) transfer(t *model.Transfer) {
 	p.transferSwitch("buffer_requests", t.BufferRequests)
 	p.transferSwitch("buffer_responses", t.BufferResponses)
 	p.transferSwitch("pass_all_headers", t.AllHeaders)
+	p.transferSwitch("client_keepalive", t.ClientKeepAlive)
 	p.duration("client_read_timeout", t.ClientRead, 0)
 	p.duration("client_write_timeout", t.ClientWrite, 0)
 	p.duration("server_read_timeout", t.ServerRead, 0)

@@ -31,6 +31,7 @@ type Actions struct {
 	Params                            []Template // the values of FastCGI.Params
 	CacheKey                          Template
 	CacheBypass, CacheNoStore         []Template
+	CacheNoStoreLate                  []Template // the part of Cache.NoStore that needs the response
 
 	Script *FastCGI // nil unless the actions run scripts
 
@@ -65,6 +66,7 @@ func Merge(site, rule model.Actions) model.Actions {
 	}
 
 	a.AccelRedirect = cmp.Or(rule.AccelRedirect, site.AccelRedirect)
+	a.AccelIgnore = slices.Concat(site.AccelIgnore, rule.AccelIgnore)
 	a.ReplacePrefix = cmp.Or(rule.ReplacePrefix, site.ReplacePrefix)
 	a.Locations = slices.Concat(rule.Locations, site.Locations)
 	a.RequestHeaders = slices.Concat(site.RequestHeaders, rule.RequestHeaders)

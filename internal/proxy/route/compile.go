@@ -110,9 +110,20 @@ func (c *templates) compile(a *Actions) {
 	}
 
 	if a.Cache != nil {
-		a.CacheKey = c.text(a.Cache.Key)
-		a.CacheBypass = c.texts(a.Cache.Bypass)
-		a.CacheNoStore = c.texts(a.Cache.NoStore)
+		c.cache(a)
+	}
+}
+
+func (c *templates) cache(a *Actions) {
+	a.CacheKey = c.text(a.Cache.Key)
+	a.CacheBypass = c.texts(a.Cache.Bypass)
+
+	for _, t := range c.texts(a.Cache.NoStore) {
+		if c.site.NeedsResponse(t) {
+			a.CacheNoStoreLate = append(a.CacheNoStoreLate, t)
+		} else {
+			a.CacheNoStore = append(a.CacheNoStore, t)
+		}
 	}
 }
 

@@ -2,6 +2,7 @@ package route
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
@@ -13,6 +14,8 @@ type valueMap struct {
 	values       []Template
 	exact        map[string]int // 1 + the first case for each text without wildcards, in lower case, so that a long list is quick
 	others       []int
+
+	needsResponse bool
 }
 
 // compileMaps compiles a site's maps. Each may use only those above it, so none depends on itself.
@@ -55,7 +58,19 @@ func (t *Table) compileMap(s *Site, from *model.Map) (*valueMap, error) {
 		}
 	}
 
+	m.needsResponse = slices.ContainsFunc(append([]Template{m.of, m.fallback}, m.values...), s.NeedsResponse)
 	return m, c.err
+}
+
+// NeedsResponse reports whether a template has its value only once a response begins.
+func (s *Site) NeedsResponse(t Template) bool {
+	return slices.ContainsFunc(t.parts, func(p part) bool {
+		switch p.variable {
+		case "response", "upstream", "server", "cache_status":
+			return true
+		}
+		return p.variable == "map" && s.maps[p.text] != nil && s.maps[p.text].needsResponse
+	})
 }
 
 // mapValue returns the value of {map.NAME}.

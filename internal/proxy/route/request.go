@@ -32,6 +32,9 @@ type Request struct {
 	ResponseHeader      *message.Header
 	Server, CacheStatus string
 
+	// These are headers as servers have sent them: of the last response, and of the last one that has led to a reroute.
+	UpstreamHeader, PreviousHeader message.Header
+
 	site   *Site // set by a lookup
 	groups groups
 }

@@ -81,7 +81,7 @@ func parseVariable(name string, extra []string) (part, error) {
 	case kind == "query" && own != "":
 		return part{"parameter", own}, nil
 	case !httpguts.ValidHeaderFieldName(own):
-	case kind == "header", kind == "auth", kind == "response", slices.Contains(extra, kind+"."):
+	case kind == "header", kind == "auth", kind == "response", kind == "upstream", kind == "previous", slices.Contains(extra, kind+"."):
 		return part{kind, textproto.CanonicalMIMEHeaderKey(own)}, nil
 	case kind == "cookie", kind == "map":
 		return part{kind, own}, nil

@@ -128,6 +128,8 @@ func (p part) expand(r *Request) string {
 		return r.Path
 	case "path_info":
 		return r.Script.PathInfo
+	case "previous":
+		return oneLine(r.PreviousHeader, p.text)
 	case "protocol":
 		return r.Protocol
 	case "query":
@@ -154,6 +156,8 @@ func (p part) expand(r *Request) string {
 		return r.Server
 	case "sni":
 		return r.SNI
+	case "upstream":
+		return oneLine(r.UpstreamHeader, p.text)
 	case "uri":
 		return r.uri()
 	case "user":

@@ -71,28 +71,39 @@ func (s *scope) requestHeaders(list []*directive, a *model.Actions) (ownHost boo
 
 // hideHeaders translates the lines that say which of a server's headers the client gets.
 func (s *settings) hideHeaders(module string, a *model.Actions) {
-	passed := s.lists[module+"_pass_header"]
-	for _, d := range passed {
-		d.Translate()
-	}
-
 	for _, d := range s.lists[module+"_hide_header"] {
 		d.Translate()
 
 		switch {
 		case framing(d.arg(0)) || !httpguts.ValidHeaderFieldName(d.arg(0)):
 			d.Refuse("%q: expected the name of a header that may be removed", d.arg(0))
-		case !slices.ContainsFunc(passed, func(p *directive) bool { return strings.EqualFold(p.arg(0), d.arg(0)) }):
+		case !s.namesHeader(module+"_pass_header", d.arg(0)):
 			a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Remove, Name: d.arg(0)})
 		}
 	}
 }
 
-// ignoresHeader reports whether nginx does not act on a header of the server. The name is in lower case.
-func (s *settings) ignoresHeader(module, name string) (ignores bool) {
-	for _, d := range s.lists[module+"_ignore_headers"] {
-		d.Translate()
-		ignores = ignores || slices.Contains(d.args, name)
+// accelHeaders translates the lines that say which X-Accel headers nginx does not obey, and which the client gets.
+func (s *settings) accelHeaders(module string, a *model.Actions) {
+	a.AccelRedirect = new(true)
+
+	for _, name := range model.AccelHeaders {
+		if s.namesHeader(module+"_ignore_headers", name) {
+			a.AccelIgnore = append(a.AccelIgnore, name)
+		}
+
+		if s.namesHeader(module+"_pass_header", name) {
+			value := model.Template("{upstream." + name + "}")
+			a.ResponseHeaders = append(a.ResponseHeaders, model.HeaderEdit{Op: model.Add, Name: name, Value: value})
+		}
 	}
-	return ignores
+}
+
+// namesHeader reports whether one of a directive's lines has a header's name. The lines count as translated.
+func (s *settings) namesHeader(directive, name string) (found bool) {
+	for _, d := range s.lists[directive] {
+		d.Translate()
+		found = found || slices.ContainsFunc(d.args, func(arg string) bool { return strings.EqualFold(arg, name) })
+	}
+	return found
 }

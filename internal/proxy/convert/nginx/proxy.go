@@ -32,10 +32,7 @@ func (sv *server) pass(l *location, s *scope, a *model.Actions) bool {
 	}
 
 	a.Transfer = set.transfer(module)
-	if !set.ignoresHeader(module, "x-accel-redirect") {
-		a.AccelRedirect = new(true)
-	}
-
+	set.accelHeaders(module, a)
 	set.hideHeaders(module, a)
 	s.cache(module, a)
 	return true

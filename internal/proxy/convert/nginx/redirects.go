@@ -132,6 +132,7 @@ func (sv *server) errorPages(s *scope, a *model.Actions, only int) {
 			d.Refuse("%v", err)
 		} else {
 			page.Intercept = intercept
+			page.Always = intercept
 			if page.Statuses != nil && (only == 0 || slices.Contains(page.Statuses, only)) {
 				a.ErrorPages = append(a.ErrorPages, page)
 			}
@@ -169,12 +170,14 @@ func (sv *server) errorPage(s *scope, d *directive) (page model.ErrorPage, err e
 		return page, err
 	}
 
+	// Only the status shows that a variable has a URL, and not a path.
+	redirects := page.Status/100 == 3
 	if !slices.Contains([]int{301, 303, 307, 308}, page.Status) {
 		page.Status = 0
 	}
 
 	page.Redirect, err = s.template(to)
-	if err == nil && (to == "" || to[0] == '$' && !isURL(to)) {
+	if err == nil && (to == "" || to[0] == '$' && !isURL(to) && !redirects) {
 		err = errors.New("expected a path, a named location or a URL")
 	}
 

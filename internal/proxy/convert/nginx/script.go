@@ -210,6 +210,9 @@ func (sc *script) set(d *directive) error {
 		return err
 	}
 
+	// The variable keeps its value when another server answers.
+	value = model.Template(strings.ReplaceAll(string(value), "{upstream.", "{previous."))
+
 	sc.define(name, value)
 	if sc.movesPaths && sc.moves(value) {
 		d.Note(staleValue)

@@ -56,7 +56,7 @@ var variables = map[string]model.Template{
 var families = map[string]string{
 	"http_":          "header",
 	"sent_http_":     "response",
-	"upstream_http_": "response",
+	"upstream_http_": "upstream",
 	"cookie_":        "cookie",
 	"arg_":           "query",
 }
