@@ -64,18 +64,6 @@ var known = []difference{
 		},
 	},
 	{
-		"checks send GET", "HAProxy's default is OPTIONS. The import remarks on it.",
-		"check", func(_ trial, peer, drover report) bool {
-			return strings.Replace(peer["check"], "OPTIONS", "GET", 1) == drover["check"]
-		},
-	},
-	{
-		"open: clients' connections stay", "With keepalive_timeout 0 or option httpclose, the peer closes them after each response.",
-		"client's connections", func(tr trial, _, _ report) bool {
-			return strings.Contains(tr.text, "keepalive_timeout 0;") || strings.Contains(tr.text, "option httpclose")
-		},
-	},
-	{
 		"half of a pool stays", "A request that no other server has answered may be at fault itself, so it must not empty the pool.",
 		"response, server", func(tr trial, _, drover report) bool {
 			o, ok := tr.play.(outage)
@@ -91,6 +79,11 @@ var known = []difference{
 func excuse(tr trial, aspect string, peer, drover report) string {
 	if _, ok := tr.play.(tour); ok && tr.program == "nginx" && !*itself {
 		return excuseRequest(tr.text, aspect, peer[aspect], drover[aspect])
+	}
+
+	// Drover may keep more from a visitor than the peer, but not what Ann has come for.
+	if _, ok := tr.play.(*portal); ok && drover[aspect] == "" && !strings.HasPrefix(aspect, "ann gets the") {
+		return "the cache shares less"
 	}
 
 	for _, d := range known {

@@ -98,7 +98,7 @@ func (c checkup) run(s *scene) report {
 	})
 
 	r := s.tally("GET")
-	r["check"] = first.Method + " " + first.RequestURI
+	r["check"] = fmt.Sprintln(first.Method, first.RequestURI, first.Host, first.UserAgent(), first.Header["Accept"])
 	return r
 }
 

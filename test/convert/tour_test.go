@@ -89,6 +89,25 @@ type record struct {
 
 // echoFastCGI answers with the parameters that it got. Like PHP, it answers 404 if the script is missing.
 func echoFastCGI(conn net.Conn) {
+	answerFastCGI(conn, func(values map[string]string, body []byte) string {
+		if info, err := os.Stat(values["SCRIPT_FILENAME"]); err != nil || info.IsDir() {
+			return "Status: 404\r\n\r\n"
+		}
+
+		seen := []string{fmt.Sprint("body=", len(body))}
+		for name, value := range values {
+			if value != "" && (value != "0" || !strings.HasSuffix(name, "CONTENT_LENGTH")) && !ownParams.MatchString(name) {
+				seen = append(seen, name+"="+value)
+			}
+		}
+
+		slices.Sort(seen)
+		return "X-Seen: " + strings.Join(seen, " ") + "\r\n\r\n"
+	})
+}
+
+// answerFastCGI reads a request, and sends the output of a script.
+func answerFastCGI(conn net.Conn, script func(params map[string]string, body []byte) string) {
 	const end, params, stdin, stdout = 3, 4, 5, 6
 	in := bufio.NewReader(conn)
 	streams := map[uint8][]byte{}
@@ -102,19 +121,7 @@ func echoFastCGI(conn net.Conn) {
 		streams[h.Type] = append(streams[h.Type], data[:h.Length]...)
 	}
 
-	values := pairs(streams[params])
-	seen := []string{fmt.Sprint("body=", len(streams[stdin]))}
-	for name, value := range values {
-		if value != "" && (value != "0" || !strings.HasSuffix(name, "CONTENT_LENGTH")) && !ownParams.MatchString(name) {
-			seen = append(seen, name+"="+value)
-		}
-	}
-
-	slices.Sort(seen)
-	text := "X-Seen: " + strings.Join(seen, " ") + "\r\n\r\n"
-	if info, err := os.Stat(values["SCRIPT_FILENAME"]); err != nil || info.IsDir() {
-		text = "Status: 404\r\n\r\n"
-	}
+	text := script(pairs(streams[params]), streams[stdin])
 
 	var out []byte
 	for _, r := range []struct {

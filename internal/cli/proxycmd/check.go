@@ -110,7 +110,9 @@ func drawFindings(p *ui.Printer, file string, c *model.Config, findings []syntax
 		file, content, human.Count(counts[syntax.Error], "error"), human.Count(counts[syntax.Warning], "warning"))
 }
 
-func warningLines(warnings []syntax.Finding) (lines []string) {
+// warningLines leaves out the notes, which only a check shows.
+func warningLines(findings []syntax.Finding) (lines []string) {
+	warnings := slices.DeleteFunc(slices.Clone(findings), func(f syntax.Finding) bool { return f.Severity == syntax.Note })
 	for _, w := range syntax.Shown(warnings) {
 		lines = append(lines, w.String())
 	}

@@ -81,10 +81,17 @@ type HTTP struct {
 	Version      Version
 	FastRecovery bool // fast_recovery: has no effect, because each probe requests all URLs
 	VirtualHost  string
-	SNI          bool   // enable_sni: send the virtual host as the TLS server name
-	SNIName      string `json:",omitempty"` // sni_name: send this name instead
-	TLSCompliant bool   `json:",omitempty"` // tls_compliant: fail if the connection ends without close_notify
-	TLS          *TLS   `json:",omitempty"` // the SSL block: key, certificate and CA
+	SNI          bool     // enable_sni: send the virtual host as the TLS server name
+	SNIName      string   `json:",omitempty"` // sni_name: send this name instead
+	TLSCompliant bool     `json:",omitempty"` // tls_compliant: fail if the connection ends without close_notify
+	TLS          *TLS     `json:",omitempty"` // the SSL block: key, certificate and CA
+	Request      *Request `json:",omitempty"` // nil for keepalived's
+}
+
+// A Request replaces the method and the headers that keepalived sends. It has a Host header only for a virtual host.
+type Request struct {
+	Method  string
+	Headers []string // whole lines, such as "Accept: text/plain"
 }
 
 // Version is a value of http_protocol.

@@ -145,7 +145,7 @@ func (c *Check) get(ctx context.Context, u *URL) (status int, b body, err error)
 func (c *Check) readBody(r *bufio.Reader, h *head, s *stream, u *URL, abort func()) (b body, err error) {
 	whole := false
 	switch {
-	case !h.hasBody():
+	case !h.hasBody(), c.HTTP.Request != nil && c.HTTP.Request.Method == "HEAD":
 		return body{forms: []form{*newForm()}}, nil
 	case h.chunked:
 		b, whole = readChunks(r)
@@ -162,7 +162,7 @@ func (c *Check) readBody(r *bufio.Reader, h *head, s *stream, u *URL, abort func
 	return body{}, c.explain(s.err)
 }
 
-// request returns the same HTTP request that keepalived sends.
+// request returns the check's own request, or else the same that keepalived sends.
 func (c *Check) request(u *URL) string {
 	version, connection := "1.0", ""
 	switch c.HTTP.Version {
@@ -178,6 +178,10 @@ func (c *Check) request(u *URL) string {
 	}
 
 	host := c.virtualHost(u)
+	if own := c.HTTP.Request; own != nil {
+		return own.text(u.Path, version, host) + connection + "\r\n"
+	}
+
 	if host == "" && c.Socket != "" {
 		host = "localhost"
 	} else if host == "" {
@@ -192,6 +196,19 @@ func (c *Check) request(u *URL) string {
 	}
 
 	return "GET " + u.Path + " HTTP/" + version + "\r\nUser-Agent: KeepAliveClient\r\n" + connection + "Host: " + host + "\r\n\r\n"
+}
+
+// text returns the request's lines, without the empty one at its end.
+func (r *Request) text(path, version, host string) string {
+	lines := append([]string{r.Method + " " + path + " HTTP/" + version}, r.Headers...)
+	if host != "" {
+		lines = append(lines, "Host: "+host)
+	}
+	if r.Method != "GET" && r.Method != "HEAD" {
+		lines = append(lines, "Content-Length: 0")
+	}
+
+	return strings.Join(lines, "\r\n") + "\r\n"
 }
 
 func (c *Check) virtualHost(u *URL) string {

@@ -196,12 +196,11 @@ func TestMeaningThatIsEasyToLose(t *testing.T) {
 	}
 }
 
-// HAProxy verifies a server's name only with verifyhost or sni.
-func TestVerifiedServerNeedsAName(t *testing.T) {
-	for options, whole := range map[string]bool{"ca-file /ca": false, "ca-file /ca verifyhost a.example": true, "verify none": true} {
-		result, err := read("haproxy", "/nowhere/file", around("haproxy", "default-server ssl "+options))
-		if err != nil || result.Whole() != whole {
-			t.Errorf("%s: want whole to be %v (error: %v)", options, whole, err)
+func TestVerifiedName(t *testing.T) {
+	for options, want := range map[string]string{"ca-file /ca": "*", "ca-file /ca verifyhost a.example": "a.example", "verify none": ""} {
+		result := must.Get(read("haproxy", "/nowhere/file", around("haproxy", "default-server ssl "+options)))
+		if got := result.Config.Pools[0].TLS.Name; got != want || !result.Whole() {
+			t.Errorf("%s: got the name %q and whole %t, want %q", options, got, result.Whole(), want)
 		}
 	}
 }

@@ -41,6 +41,7 @@ func shareActions(s *model.Site) {
 	shareValue(d, proxied, all, func(a *model.Actions) **bool { return &a.Transfer.BufferResponses })
 	shareValue(d, proxied, all, func(a *model.Actions) **bool { return &a.Transfer.AllHeaders })
 	shareValue(d, proxied, all, func(a *model.Actions) **bool { return &a.AccelRedirect })
+	shareValue(d, all, all, func(a *model.Actions) **bool { return &a.Transfer.ClientKeepAlive })
 	shareValue(d, all, all, func(a *model.Actions) **bool { return &a.Compress })
 	shareValue(d, all, all, func(a *model.Actions) *string { return &a.Charset })
 }
@@ -78,7 +79,7 @@ func shareTail[T any](site *model.Actions, actions []*model.Actions, list func(*
 }
 
 // ownVariable matches the variables that have a meaning only in their rule.
-var ownVariable = lazy.Compile(`\{([1-9]\}|auth\.)`)
+var ownVariable = lazy.Compile(`\{([1-9][:}]|auth\.)`)
 
 // shareEdits moves the edits that all lists have. An edit stays if a list has another of its
 // header, because their order matters.

@@ -26,6 +26,10 @@ func (*Report) SetRules(s *model.Site, rules []model.Rule) {
 		return
 	}
 
+	for i := range s.Rules {
+		keepRaw(&s.Rules[i], s.Maps)
+	}
+
 	shareGuards(s)
 	isolateGuards(s.Rules)
 

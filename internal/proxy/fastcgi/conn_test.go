@@ -89,8 +89,8 @@ func TestResponses(t *testing.T) {
 		"a short end":       {"GET", record(3, ""), `expected a FastCGI record, got "\x01\x03\x00\x01\x00\x00\x03\x00"`},
 		"interim Status":    {"GET", out("Status: 199\n\n"), `bad Status "199"`},
 		"long Status":       {"GET", out("Status: 2000\n\n"), `bad Status "2000"`},
-		"two lengths":       {"GET", out("Content-Length: 1\nContent-Length: 2\n\n"), `bad Content-Length "1, 2"`},
-		"negative length":   {"GET", out("Content-Length: -1\n\n"), `bad Content-Length "-1"`},
+		"two lengths":       {"GET", out("Content-Length: 1\nContent-Length: 2\n\nxyz") + end, "200 map[] xyz"},
+		"negative length":   {"GET", out("Content-Length: -1\n\nx") + end, "200 map[] x"},
 		"bad name":          {"GET", out("A B: 1\n\n"), `bad header "A B: 1\n"`},
 		"CR within a value": {"GET", out("A: 1\rB\n\n"), `bad header "A: 1\rB\n"`},
 		"endless head":      {"GET", strings.Repeat(out(strings.Repeat("a", 40000)), 2), "headers longer than 65536 bytes"},
@@ -216,7 +216,7 @@ func TestReadWaitsOnlyForTheFirstByte(t *testing.T) {
 			got += fmt.Sprint(" ", string(p[:n]), err)
 		}
 
-		if want := "{200 -1} 2 abc<nil> d<nil> eEOF"; got != want || time.Since(start) > 0 {
+		if want := "{{200 } -1} 2 abc<nil> d<nil> eEOF"; got != want || time.Since(start) > 0 {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})

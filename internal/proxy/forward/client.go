@@ -26,6 +26,11 @@ func (x *exchange) identifyClient() {
 			q.ForwardedFor = x.Request.Text.Concat(chain, ", ", x.peer.ip)
 		}
 
+		if name := x.config.clientHeader; name != "" {
+			_, named := cutLast(header.Join(name, ","))
+			q.Client = x.config.clientIn(named, x.peer.remote)
+		}
+
 		// The last value is the trusted proxy's own, if it appends to what a client sent.
 		_, last := cutLast(header.Join("X-Forwarded-Proto", ","))
 		if scheme := strings.ToLower(last); scheme == "http" || scheme == "https" {

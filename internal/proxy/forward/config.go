@@ -32,6 +32,7 @@ type Config struct {
 	buffers           model.Buffers
 	cacheSize         int64
 	maxClientRequests int
+	clientHeader      string // canonical
 }
 
 // Table returns the compiled rules.
@@ -57,6 +58,7 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 		table:             table,
 		trusted:           c.TrustedProxies,
 		needsID:           table.Uses("request_id"),
+		clientHeader:      http.CanonicalHeaderKey(c.ClientIPHeader),
 		cacheSize:         c.CacheSize,
 		maxClientRequests: c.MaxClientRequests,
 		buffers:           c.Buffers,
@@ -77,6 +79,8 @@ func (h *Handler) Prepare(c *model.Config) (*Config, error) {
 			bad = append(bad, ready.readPages(site.Rules[j].At, &site.Rules[j].Actions)...)
 		}
 	}
+
+	bad = append(bad, linkedSources(table, c.Pools)...)
 
 	for i := range c.Pools {
 		p := &c.Pools[i]
@@ -128,6 +132,10 @@ func newTLSConfig(m *model.Pool) (*tls.Config, error) {
 		config.NextProtos = []string{"h2"}
 	}
 
+	if m.TLS.Name == model.AnyName {
+		acceptAnyName(config)
+	}
+
 	if m.TLS.CAFile == "" {
 		return config, nil
 	}
@@ -143,6 +151,25 @@ func newTLSConfig(m *model.Pool) (*tls.Config, error) {
 	}
 
 	return config, nil
+}
+
+// acceptAnyName makes a client verify only who has issued the server's certificate.
+func acceptAnyName(config *tls.Config) {
+	config.ServerName = ""
+	if config.InsecureSkipVerify {
+		return
+	}
+
+	config.InsecureSkipVerify = true
+	config.VerifyConnection = func(state tls.ConnectionState) error {
+		options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
+		for _, issuer := range state.PeerCertificates[1:] {
+			options.Intermediates.AddCert(issuer)
+		}
+
+		_, err := state.PeerCertificates[0].Verify(options)
+		return err
+	}
 }
 
 // closeIdle closes the idle connections to HTTP/2 servers.

@@ -3,7 +3,6 @@ package forward
 import (
 	"cmp"
 	"net/http"
-	"net/netip"
 	"strings"
 	"sync"
 	"time"
@@ -22,7 +21,7 @@ type exchange struct {
 	config  *Config
 	peer    *peer
 	trusted bool         // the peer is a trusted proxy
-	counted netip.Prefix // the client that inFlight counts it for, if any
+	counted clientInZone // the client that inFlight counts it for, if any
 	request route.Request
 	actions *route.Actions // nil until a site is found
 	timeout time.Duration
@@ -98,7 +97,7 @@ func (x *exchange) end() {
 		observe(&x.Record)
 	}
 
-	if x.counted.IsValid() {
+	if x.counted.network.IsValid() {
 		x.handler.inFlight.leave(x.counted)
 	}
 

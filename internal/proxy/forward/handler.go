@@ -62,7 +62,7 @@ func New(options Options) *Handler {
 		}
 	}
 
-	h := &Handler{options: options, limiter: newLimiter(), inFlight: inFlight{counts: map[netip.Prefix]int{}}}
+	h := &Handler{options: options, limiter: newLimiter(), inFlight: inFlight{counts: map[clientInZone]int{}}}
 	h.closing, h.close = context.WithCancel(context.Background())
 	return h
 }

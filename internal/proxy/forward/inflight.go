@@ -1,6 +1,7 @@
 package forward
 
 import (
+	"cmp"
 	"net/netip"
 	"sync"
 )
@@ -8,26 +9,29 @@ import (
 // inFlight counts each client's requests in progress. It outlives reloads.
 type inFlight struct {
 	mu     sync.Mutex
-	counts map[netip.Prefix]int
+	counts map[clientInZone]int
 }
 
-// enter counts a request, and returns the network to pass to leave. If the client is at the limit,
-// it counts nothing and returns the zero value.
-func (f *inFlight) enter(client netip.Addr, limit int) (counted netip.Prefix) {
-	network, _ := client.Prefix(min(client.BitLen(), 64)) // one subscriber has a whole /64
+// A clientInZone is what requests are counted by. The proxy's own limit has the empty zone.
+type clientInZone struct {
+	network netip.Prefix
+	zone    string
+}
 
+// enter counts a request, unless its client is at the limit. If it reports true, call leave.
+func (f *inFlight) enter(client clientInZone, limit int) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	if f.counts[network] >= limit {
-		return netip.Prefix{}
+	if f.counts[client] >= limit {
+		return false
 	}
 
-	f.counts[network]++
-	return network
+	f.counts[client]++
+	return true
 }
 
-func (f *inFlight) leave(counted netip.Prefix) {
+func (f *inFlight) leave(counted clientInZone) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
@@ -39,10 +43,23 @@ func (f *inFlight) leave(counted netip.Prefix) {
 
 // admit reports whether the request is within max_client_requests. If so, it counts until the exchange ends.
 func (x *exchange) admit() bool {
-	if x.config.maxClientRequests == 0 {
+	var client clientInZone
+	limit := x.config.maxClientRequests
+	if s := x.Site; s != nil && s.MaxClientRequests != 0 {
+		limit = s.MaxClientRequests
+		client.zone = cmp.Or(s.ClientZone, x.actions.Site.Name)
+	}
+
+	if limit == 0 {
 		return true
 	}
 
-	x.counted = x.handler.inFlight.enter(x.Client.Addr(), x.config.maxClientRequests)
-	return x.counted.IsValid()
+	address := x.Client.Addr()
+	client.network, _ = address.Prefix(min(address.BitLen(), 64)) // one subscriber has a whole /64
+	if !x.handler.inFlight.enter(client, limit) {
+		return false
+	}
+
+	x.counted = client
+	return true
 }

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // The limiter's table has 262,144 entries of 16 bytes. Its memory is touched only where clients are counted.
@@ -41,9 +43,15 @@ func newLimiter() *limiter {
 	}
 }
 
-// take counts a request against the limit with this name. If the request is above the limit, take does not count it,
+// take counts a request against a limit without a queue. If the request is above the limit, take does not count it,
 // and returns how long the client has to wait.
 func (l *limiter) take(name string, limit model.Limit, client netip.Addr) time.Duration {
+	wait, _ := l.enqueue(name, limit, client)
+	return wait
+}
+
+// enqueue is take, but also counts a request that fits into the limit's queue. That request must wait too.
+func (l *limiter) enqueue(name string, limit model.Limit, client netip.Addr) (wait time.Duration, counted bool) {
 	type identity struct {
 		name    string
 		network [16]byte
@@ -70,12 +78,24 @@ func (l *limiter) take(name string, limit model.Limit, client netip.Addr) time.D
 
 	// Each request uses one interval of the burst, and time gives it back.
 	used := max(entry.full-now, 0)
-	if wait := float64(used) - (burst-1)*float64(interval); wait > 0 {
-		return time.Duration(wait)
+	early := max(float64(used)-(burst-1)*float64(interval), 0)
+	if beyondQueue := early - float64(limit.Queue)*float64(interval); beyondQueue > 0 {
+		return time.Duration(beyondQueue), false
 	}
 
 	entry.full = now + used + interval
-	return 0
+	return time.Duration(early), true
+}
+
+// awaitTurn counts the request against a limit, and waits in its queue. It reports false, with the time to wait, if the
+// request is above the limit or its client has left.
+func (x *exchange) awaitTurn(limit *route.Limit) (retry time.Duration, ok bool) {
+	wait, counted := x.handler.limiter.enqueue(limit.Key, limit.Limit, x.Client.Addr())
+	if counted && wait > 0 {
+		counted = sleep.For(x.Request.Context, wait) == nil
+	}
+
+	return wait, counted
 }
 
 // findAllowance returns the entry for key. A new key replaces the entry that has used the least.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"mime"
 	"net/http"
+	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -17,6 +18,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/message"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 	"github.com/drover-lvs/drover/internal/text/input"
 )
@@ -87,6 +89,53 @@ func (c *Config) readPages(at syntax.Position, actions *model.Actions) (bad mode
 	}
 
 	return bad
+}
+
+// linkedSources returns an error for each page that is a link to a script, in a site that runs scripts.
+func linkedSources(table *route.Table, pools []model.Pool) (bad model.FileErrors) {
+	sorryPages := map[string]string{}
+	for i := range pools {
+		sorryPages[pools[i].Name] = pools[i].SorryPage
+	}
+
+	seen := map[string]bool{"": true}
+	for _, a := range table.Actions() {
+		pages := append(a.Pages(), sorryPages[a.Pool])
+		if a.Files != nil {
+			pages = append(pages, sorryPages[a.Files.PHP])
+		}
+
+		for _, name := range pages {
+			if seen[name] || !a.Site.RunsScripts {
+				continue
+			}
+
+			seen[name] = true
+			if target := realName(name); route.IsSource(target) {
+				err := fmt.Errorf("the page %s is the script %s, whose source would be sent: name another file", name, target)
+				bad = append(bad, model.FileError{At: a.Site.At, Err: err})
+			}
+		}
+	}
+
+	return bad
+}
+
+// realName returns the name of a page without symbolic links. Only the helper may be able to look into its folder, so
+// the name comes from the open file.
+func realName(name string) string {
+	file, err := privsep.OpenFile(name, openFlags, 0)
+	if err != nil {
+		return "" // readPage reports the error
+	}
+	defer file.Close()
+
+	target, err := os.Readlink(fmt.Sprint("/proc/self/fd/", file.Fd()))
+	if err != nil {
+		target, _ = filepath.EvalSymlinks(name)
+	}
+
+	return target
 }
 
 func (c *Config) readPage(name string, raw bool) error {

@@ -71,6 +71,12 @@ func (x *exchange) divert(status int) bool {
 		x.Status = d.status
 	}
 
+	// By the date of an error page's file, a browser would guess that it may keep the error.
+	if x.Status != status && x.out.own {
+		h.Del("Last-Modified")
+		h.Del("Accept-Ranges")
+	}
+
 	if d.inherited != nil {
 		d.passOn(h, !x.out.own)
 	}

@@ -113,8 +113,7 @@ func (x *exchange) withinLimits(limits []*route.Limit) bool {
 			continue
 		}
 
-		wait := x.handler.limiter.take(limit.Key, limit.Limit, x.Client.Addr())
-		if wait > 0 {
+		if wait, ok := x.awaitTurn(limit); !ok {
 			seconds := int((wait + time.Second - 1) / time.Second) // rounded up
 			x.out.Header().Set("Retry-After", strconv.Itoa(seconds))
 			return false

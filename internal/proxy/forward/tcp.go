@@ -127,8 +127,7 @@ func (x *exchange) guardTCP() (status int) {
 // withinTCPLimits counts the connection against each rate limit, and reports false as soon as a limit refuses it.
 func (x *exchange) withinTCPLimits(limits []*route.Limit) bool {
 	for _, limit := range limits {
-		wait := x.handler.limiter.take(limit.Key, limit.Limit, x.Client.Addr())
-		if wait > 0 {
+		if _, ok := x.awaitTurn(limit); !ok {
 			return false
 		}
 	}

@@ -118,7 +118,9 @@ func TestBodies(t *testing.T) {
 		{"some extensions", strings.Repeat(extended, 8) + "0||", 0, "aaaaaaaa", "aaaaaaaa"},
 		{"mostly extensions", strings.Repeat(extended, 9) + "0||", 0, "bad", "aaaaaaaaa"},
 		{"large trailers", "0|B: " + strings.Repeat("x", maxChunkLine) + "||", 0, "the", ""},
-		{"a bare LF in trailers", "0|A: 1\n|", 0, "trailers", "trailers"},
+		{"a bare LF in trailers", "0|A: 1\n|", 0, "trailers", "1"},
+		{"a bare LF after a size", "1\na\n0||", 0, "bad", "a"},
+		{"a bare LF in an extension", "1;b\na|0||", 0, "bad", "bad"},
 	} {
 		for lenient, want := range map[bool]string{false: row.client, true: row.lenient} {
 			in := bufio.NewReaderSize(strings.NewReader(strings.ReplaceAll(row.text, "|", "\r\n")), 16<<10)

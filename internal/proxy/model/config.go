@@ -16,6 +16,7 @@ type Config struct {
 	Pools []Pool
 
 	TrustedProxies []netip.Prefix // peers whose X-Forwarded-* headers are believed
+	ClientIPHeader string         // in which they name the client; empty means X-Forwarded-For
 	AccessLog      AccessLog
 	ACME           ACME
 	Peers          Peers
@@ -49,6 +50,9 @@ type Site struct {
 	// TCP makes the site pass connections on without reading HTTP. Its Hosts match the name in a TLS ClientHello (SNI).
 	TCP  bool
 	Maps []Map
+
+	MaxClientRequests int    // replaces the Config's, unless it is 0
+	ClientZone        string // sites with the same zone count such requests together; empty for none
 
 	Guards  Guards  // apply to every request
 	Default Actions // apply where the first matching rule says nothing

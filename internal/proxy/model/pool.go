@@ -148,3 +148,6 @@ type ServerTLS struct {
 	CAFile   string // empty means the system's roots
 	Insecure bool   // accept any certificate
 }
+
+// AnyName as the Name of a ServerTLS accepts a certificate of its roots for any name.
+const AnyName = "*"

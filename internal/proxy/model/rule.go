@@ -72,6 +72,7 @@ type Limit struct {
 	Requests int
 	Per      time.Duration
 	Burst    int    // requests that may come at once; 0 means Requests
+	Queue    int    // further requests that wait for their turn
 	Zone     string // limits with the same zone and rate count together; empty for none
 }
 
@@ -108,6 +109,19 @@ type Actions struct {
 // Answers reports whether the actions say who answers a request.
 func (a *Actions) Answers() bool {
 	return a.Pool != "" || a.Redirect != nil || a.Answer != nil || a.Files != nil || a.Reroute != nil
+}
+
+// Pages returns the files of the answer and the error pages. Some names may be empty.
+func (a *Actions) Pages() (files []string) {
+	if a.Answer != nil {
+		files = append(files, a.Answer.File)
+	}
+
+	for i := range a.ErrorPages {
+		files = append(files, a.ErrorPages[i].File)
+	}
+
+	return files
 }
 
 // A Template is text with variables, such as {client_ip}. Two opening braces stand for one.

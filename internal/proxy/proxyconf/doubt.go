@@ -18,6 +18,8 @@ func warnOfCondition(l *line, c model.Condition) {
 	}
 
 	switch name := strings.ToLower(c.Name); {
+	case c.Regex && c.On == model.Path && slices.ContainsFunc(c.Patterns, queryInRegex.MatchString):
+		l.Warn("a path has no query: match it with a query block")
 	case len(reasons) > 0, c.Regex:
 	case c.On == model.Path:
 		warnOfPaths(l, c.Patterns)
@@ -30,24 +32,6 @@ func warnOfCondition(l *line, c model.Condition) {
 		l.Warn("%q: conditions never see this header: use max_body to limit bodies", c.Name)
 	case strings.HasPrefix(name, "http_"), strings.ContainsAny(name, "$*|"), name == "user_agent":
 		l.Warn("%q: write the header's name as clients send it, such as User-Agent", c.Name)
-	}
-}
-
-// warnOfPasted warns of nginx's syntax in the lines that look like nginx's.
-func warnOfPasted(l *line) {
-	s := l.Statement()
-	if !slices.Contains([]string{"rewrite", "reroute", "try_files", "auth_request", "access_log", "php", "param"}, s.Keyword()) {
-		return
-	}
-
-	for _, word := range s.Values() {
-		if variable := nginxVariable.FindString(word); variable != "" {
-			l.Warn(`%s stays as it is: write variables in braces, such as "{1}" or "{path}"`, variable)
-		}
-	}
-
-	if strings.HasSuffix(s.Text, ";") {
-		l.Warn("the ; at the end is part of the value: remove it")
 	}
 }
 
@@ -156,7 +140,7 @@ func warnOfPaths(l *line, patterns []string) {
 }
 
 var (
-	escapedByte   = lazy.Compile(`%[[:xdigit:]]{2}`)
-	nginxVariable = lazy.Compile(`\$(\d|uri|args|host|remote_addr|request\w*|document_root|fastcgi_\w+)\b`)
-	escapedSign   = lazy.Compile(`\\[%|$,;(]`)
+	escapedByte  = lazy.Compile(`%[[:xdigit:]]{2}`)
+	queryInRegex = lazy.Compile(`\\\?.*\w=`)
+	escapedSign  = lazy.Compile(`\\[%|$,;(]`)
 )

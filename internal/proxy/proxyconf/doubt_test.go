@@ -1,9 +1,7 @@
 package proxyconf
 
 import (
-	"fmt"
 	"net/netip"
-	"strings"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/proxy/route"
@@ -37,18 +35,6 @@ func TestDoubtfulNetworksOpenNothing(t *testing.T) {
 
 		if string(got) != want || len(findings) == 0 {
 			t.Errorf("%s: got %s and %v, want %s and a warning", line, got, findings, want)
-		}
-	}
-}
-
-func TestPastedFromNginx(t *testing.T) {
-	for line, want := range map[string]string{
-		`rewrite "/x/$1"`: "$1 stays as it is", "auth_request /auth;": "the ; at the end", `rewrite "/x/{1}"`: "", "header X-Price $1;": "",
-	} {
-		_, findings, err := Parse("f", "drover { site * { status 204\n"+line+"\n} }")
-		must.NoError(t, err)
-		if got := fmt.Sprint(findings); !strings.Contains(got, want) || want == "" && len(findings) > 0 {
-			t.Errorf("%s: got %s, want %q", line, got, want)
 		}
 	}
 }

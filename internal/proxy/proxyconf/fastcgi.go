@@ -135,24 +135,12 @@ func (f *file) checkScripts(table *route.Table) {
 			f.errorf(at, word, "the pool %s needs the folder of its scripts: add fastcgi FOLDER", a.Pool)
 		}
 
-		for _, page := range pagesOf(&a.Actions) {
+		for _, page := range a.Pages() {
 			if a.Site.RunsScripts && route.IsSource(page) {
 				f.errorf(at, word, "%s would be sent as it is, not run: name a file that is no script", page)
 			}
 		}
 	}
-}
-
-func pagesOf(a *model.Actions) (files []string) {
-	if a.Answer != nil {
-		files = append(files, a.Answer.File)
-	}
-
-	for i := range a.ErrorPages {
-		files = append(files, a.ErrorPages[i].File)
-	}
-
-	return files
 }
 
 func (p *printer) fastCGI(f *model.FastCGI) {

@@ -17,7 +17,7 @@ var guardRows = slices.Concat(keyword.Table[block]{
 	networksRow("deny", "These clients get 403, even if `allow` has them. `all` is everyone", func(b *block) *[]netip.Prefix {
 		return &b.Guards.Deny
 	}),
-	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER] [zone NAME]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429. Limits with the same zone and rate count together", Read: readLimit},
+	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER] [queue NUMBER] [zone NAME]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429; with `queue`, so many wait for their turn. Limits with the same zone and rate count together", Read: readLimit},
 	{Name: "max_body", Values: "SIZE", Help: "Larger requests get 413. A block's size replaces the site's; of several blocks, the smallest counts", Read: readMaxBody},
 	keyword.Of("exclusive", "[on|off]", "Keeps the block's guards away from the requests that an earlier block matches, as nginx's locations do", (*line).Switch,
 		func(b *block) *bool { return &b.Guards.Exclusive }),
@@ -32,6 +32,13 @@ func readLimit(b *block, l *line) (err error) {
 	limit := &model.Limit{}
 	if n := len(words); n > 2 && words[n-2] == "zone" {
 		words, limit.Zone = words[:n-2], words[n-1]
+	}
+
+	if n := len(words); n > 2 && words[n-2] == "queue" {
+		if limit.Queue, err = number(words[n-1], 1, 1<<30, "a number"); err != nil {
+			return err
+		}
+		words = words[:n-2]
 	}
 
 	if len(words) != 1 && (len(words) != 3 || words[1] != "burst") {

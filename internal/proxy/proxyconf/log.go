@@ -26,6 +26,8 @@ func readAccessLog(c *model.Config, l *line) (err error) {
 		if log.Format, err = logFormat(words[n+1]); err != nil {
 			return err
 		}
+
+		warnOfLogFormat(l, words[n+1])
 		words = words[:n]
 	}
 

@@ -44,6 +44,8 @@ func beginMap(b *block, l *line) (*model.Map, error) {
 		return nil, err
 	}
 
+	warnOfVariables(l, words[1])
+
 	of, err := template(words[1])
 	b.site.Maps = append(b.site.Maps, model.Map{Name: words[0], Of: of})
 	return &b.site.Maps[len(b.site.Maps)-1], err
@@ -66,6 +68,7 @@ func readCase(m *model.Map, l *line) error {
 		err = fmt.Errorf("%q: %w", c.Pattern, err)
 	}
 	if err == nil {
+		warnOfCase(l, m, c)
 		c.Value, err = template(words[1])
 	}
 

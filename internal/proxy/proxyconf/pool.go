@@ -173,7 +173,7 @@ var poolTable = strict(slices.Concat(keyword.Table[pool]{
 })))
 
 var tlsTable = strict(keyword.Table[model.ServerTLS]{
-	keyword.Text("name", "NAME", "The name to send and verify. Default: the server's HOST", func(t *model.ServerTLS) *string {
+	keyword.Text("name", "NAME", "The name to send and verify; `*` verifies only the issuer. Default: the server's HOST", func(t *model.ServerTLS) *string {
 		return &t.Name
 	}),
 	keyword.Path("ca_file", "Roots that verify the servers. Default: the system's", func(t *model.ServerTLS) *string {

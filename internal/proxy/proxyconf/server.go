@@ -11,9 +11,12 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/net/http/httpguts"
+
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/syntax"
+	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
@@ -33,6 +36,7 @@ type server struct {
 	model.Server
 	serverDefaults
 	checkSendProxy bool
+	checkRequest   *checker.Request
 }
 
 // serverRows returns the keywords that both a pool and a server have.
@@ -79,7 +83,9 @@ var serverTable = func() keyword.Table[server] {
 	}),
 		keyword.Switch("check_send_proxy", "Its checks, but TCP_CHECK, begin with a PROXY protocol header of version 2", func(s *server) *bool {
 			return &s.checkSendProxy
-		}))
+		}),
+		keyword.Of("check_request", "METHOD [HEADER...]", "Its HTTP checks send this method, and only these header lines and their `virtualhost`, as HAProxy does",
+			checkRequest, func(s *server) **checker.Request { return &s.checkRequest }))
 
 	for _, name := range checkKinds {
 		table = append(table, checkRow(name, "{ ... }", "The director's [check](keywords.md#real_server)", at))
@@ -87,6 +93,25 @@ var serverTable = func() keyword.Table[server] {
 
 	return strict(table)
 }()
+
+func checkRequest(l *line) (*checker.Request, error) {
+	const usage = `a method, and optionally headers such as "Accept: text/plain"`
+	words, err := values(l, 1, many, usage)
+	if err != nil {
+		return nil, err
+	}
+
+	r := &checker.Request{Method: words[0]}
+	for _, header := range words[1:] {
+		name, value, ok := strings.Cut(header, ":")
+		if !ok || !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
+			return nil, errors.New("expected " + usage)
+		}
+		r.Headers = append(r.Headers, header)
+	}
+
+	return r, token(r.Method, "method")
+}
 
 func readServer(p *pool, l *line) error {
 	found, err := serverOf(l)
@@ -166,6 +191,9 @@ func (f *file) finishServer(p *pool, s *server) {
 		}
 
 		s.Checks[i].ProxyHeader = s.checkSendProxy
+		if web := s.Checks[i].HTTP; web != nil {
+			web.Request = s.checkRequest
+		}
 	}
 
 	for _, found := range findings {

@@ -1,6 +1,7 @@
 package proxyconf
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/mail"
@@ -29,6 +30,8 @@ func readSettings(f *file, l *line) error {
 var settingsTable = strict(slices.Concat(logRows, bufferRows, keyword.Table[model.Config]{
 	networksRow("trusted_proxies", "Peers whose X-Forwarded-For, -Proto and -Host are believed. Default: none",
 		func(c *model.Config) *[]netip.Prefix { return &c.TrustedProxies }),
+	keyword.Of("client_ip_header", "NAME", "The header in which these proxies name the client, such as CF-Connecting-IP. Default: X-Forwarded-For",
+		headerName, func(c *model.Config) *string { return &c.ClientIPHeader }),
 	keyword.Of("cache_size", "SIZE", "Memory for all cached responses. Default: 64M", (*line).Size,
 		func(c *model.Config) *int64 { return &c.CacheSize }),
 	keyword.Number("max_connections", "NUMBER", "Client connections that may be open at once. At the limit, the address with the most idle ones loses them first", 1, 1<<24,
@@ -150,4 +153,9 @@ func mailAddress(l *line) (string, error) {
 		err = fmt.Errorf("%q: expected a mail address", word)
 	}
 	return word, err
+}
+
+func headerName(l *line) (string, error) {
+	name, err := l.Text()
+	return name, cmp.Or(err, token(name, "header"))
 }

@@ -40,6 +40,12 @@ var siteRows = strict(keyword.Table[block]{
 	},
 	modeRow,
 	{
+		Name:   "max_client_requests",
+		Values: "NUMBER [zone NAME]",
+		Read:   readClientRequests,
+		Help:   "Replaces [the proxy's](#proxy) limit for this site. Sites with the same zone count together",
+	},
+	{
 		Name:    "certificate",
 		Values:  "auto|FILE [KEY_FILE]",
 		Repeats: true,
@@ -47,6 +53,18 @@ var siteRows = strict(keyword.Table[block]{
 		Help:    "A certificate in PEM files, or one that is ordered by ACME for the site's exact names",
 	},
 })
+
+func readClientRequests(b *block, l *line) (err error) {
+	words := l.Statement().Values()
+	if len(words) == 3 && words[1] == "zone" {
+		b.site.ClientZone = words[2]
+	} else if len(words) != 1 {
+		return errors.New("expected a number, and optionally zone NAME")
+	}
+
+	b.site.MaxClientRequests, err = number(words[0], 1, 1<<30, "a number")
+	return err
+}
 
 func readSite(f *file, l *line) error {
 	s := &site{Site: model.Site{At: l.Statement().At}}
@@ -80,6 +98,8 @@ func readSite(f *file, l *line) error {
 	for _, inner := range b.blocks {
 		s.Rules = inner.appendRules(s.Rules, model.Rule{})
 	}
+
+	f.checkTemplates(&s.Site, l.Statement().Block)
 
 	for _, i := range s.undecided {
 		s.Listen[i].TLS = tlsByDefault(&s.Site, s.Listen[i].Address)

@@ -92,7 +92,7 @@ func unescape(text string, open rune) (value string, size int) {
 
 // needsQuotes reports whether the language would change a bare word.
 func needsQuotes(word string) bool {
-	return word == "" || strings.ContainsFunc(word, func(c rune) bool {
+	return word == "" || strings.HasSuffix(word, ";") || strings.ContainsFunc(word, func(c rune) bool {
 		return c <= ' ' || c > '~' || strings.ContainsRune(`"'\#!${}`, c)
 	})
 }

@@ -116,6 +116,7 @@ func (p *printer) lineOrBlock(keyword string, values []string, fill func()) {
 func (p *printer) settings(c *model.Config) {
 	d := NewConfig()
 	p.list("trusted_proxies", route.NetworkWords(c.TrustedProxies)...)
+	p.list("client_ip_header", c.ClientIPHeader)
 	p.accessLog(c)
 	p.buffers(&c.Buffers)
 	p.lineIf(c.CacheSize != d.CacheSize, "cache_size", FormatSize(c.CacheSize))

@@ -75,6 +75,11 @@ func (p *printer) server(s *model.Server, timeout time.Duration) {
 		p.duration("slow_start", s.SlowStart, 0)
 		p.lineIf(slices.ContainsFunc(s.Checks, func(c checker.Check) bool { return c.ProxyHeader }), "check_send_proxy")
 
+		if i := slices.IndexFunc(s.Checks, func(c checker.Check) bool { return c.HTTP != nil && c.HTTP.Request != nil }); i >= 0 {
+			r := s.Checks[i].HTTP.Request
+			p.line("check_request", append([]string{r.Method}, r.Headers...)...)
+		}
+
 		for i := range s.Checks {
 			p.check(&s.Checks[i], s, timeout)
 		}

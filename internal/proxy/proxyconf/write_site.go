@@ -24,6 +24,8 @@ func (p *printer) site(s *model.Site) {
 			p.valueMap(&s.Maps[i])
 		}
 
+		perClient := appendIf([]string{strconv.Itoa(s.MaxClientRequests)}, s.ClientZone != "", "zone", s.ClientZone)
+		p.lineIf(s.MaxClientRequests != 0, "max_client_requests", perClient...)
 		p.guards(&s.Guards)
 		p.actions(&s.Default)
 
@@ -83,6 +85,7 @@ func (p *printer) guards(g *model.Guards) {
 			period = period[1:]
 		}
 		words := appendIf([]string{fmt.Sprintf("%d/%s", l.Requests, period)}, l.Burst != 0, "burst", strconv.Itoa(l.Burst))
+		words = appendIf(words, l.Queue != 0, "queue", strconv.Itoa(l.Queue))
 		p.line("limit", appendIf(words, l.Zone != "", "zone", l.Zone)...)
 	}
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/textproto"
-	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
@@ -38,7 +37,7 @@ func (c *templates) texts(list []model.Template) (compiled []Template) {
 
 func (c *templates) uri(text model.Template) Template {
 	t := c.text(text)
-	t.context = inPath
+	t.context = inURL
 	return t
 }
 
@@ -85,10 +84,7 @@ func (c *templates) compile(a *Actions) {
 
 	if a.Answer != nil && a.Answer.Expand {
 		a.AnswerText = c.text(model.Template(a.Answer.Text))
-		media := strings.ToLower(a.Answer.ContentType)
-		if strings.Contains(media, "html") || strings.Contains(media, "xml") {
-			a.AnswerText.context = inHTML
-		}
+		a.AnswerText.context = contextOf(a.Answer.ContentType)
 	}
 
 	for _, page := range a.ErrorPages {

@@ -20,7 +20,7 @@ import (
 // Doubts returns the reasons to think that a condition is written in another program's syntax, and what it then means.
 // A block's guards apply under both meanings, so the mistake opens nothing.
 func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
-	if c.Regex || c.On == model.Value || c.On == model.Label {
+	if c.On == model.Label {
 		return c, nil
 	}
 
@@ -32,18 +32,33 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 
 	meant.Patterns = nil
 	meant.Networks, reasons = withNetmasks(c.Networks)
+	if c.On == model.Value {
+		meant.Name, reasons = RespellHeaders(c.Name)
+	}
+
 	for i, word := range words {
-		patterns, reason := respell(&meant, word)
+		patterns, reason := respellAny(&meant, word)
 		switch lower := strings.ToLower(word); {
 		case lower == "not" && (word != lower || c.On == model.Host): // hosts come in lower case
 			patterns = nil
 			reason = `it counts as a value: write "not" in lower case`
 			meant.Not = !meant.Not
+		case c.Regex && word == "[NC]" && i > 0:
+			patterns = nil
+			reason = `it counts as a value: write "ignore_case" before the values`
+			meant.IgnoreCase = true
 		case i == len(words)-1:
 		case english.TypoDistance(lower, "ignore_case") <= 1 && word != "ignore_case", word == "-i", lower == "nocase":
 			patterns = nil
 			reason = `it counts as a value: write "ignore_case"`
 			meant.IgnoreCase = true
+		case c.Regex && word == "~*":
+			patterns = nil
+			reason = `it counts as an expression, which matches any text: write "ignore_case"`
+			meant.IgnoreCase = true
+		case c.Regex && word == "~", c.On == model.Value && (word == "=" || word == "=="):
+			patterns = nil
+			reason = "it counts as a value: remove it"
 		case word == "~", word == "~*":
 			reason = notRegexp
 			meant.IgnoreCase = meant.IgnoreCase || word == "~*"
@@ -80,11 +95,21 @@ func withNetmasks(list []netip.Prefix) (meant []netip.Prefix, reasons []string) 
 
 // label quotes a word, unless it may be a secret. Every role can read the proxy's warnings.
 func label(c model.Condition, word string) string {
-	secret := c.On == model.Cookie || c.On == model.Header && redact.SecretHeader(c.Name)
-	if secret && !strings.EqualFold(word, "not") {
+	if maySeeSecret(c) && !strings.EqualFold(word, "not") {
 		return "a value of " + c.Name
 	}
 	return strconv.Quote(redact.URL(word))
+}
+
+func maySeeSecret(c model.Condition) bool {
+	if c.On != model.Value {
+		return c.On == model.Cookie || c.On == model.Header && redact.SecretHeader(c.Name)
+	}
+
+	t, _ := ParseTemplate(model.Template(c.Name)) // Compile reports the error
+	return slices.ContainsFunc(t.parts, func(p part) bool {
+		return p.variable == "cookie" || p.variable == "parameter" || p.variable == "header" && redact.SecretHeader(p.text)
+	})
 }
 
 var methods = []string{"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "CONNECT", "TRACE", "TRACK"}

@@ -74,7 +74,7 @@ func (s *Site) NeedsResponse(t Template) bool {
 }
 
 // mapValue returns the value of {map.NAME}.
-func (s *Site) mapValue(name string, r *Request, c context) string {
+func (s *Site) mapValue(name string, r *Request, c context, raw bool) string {
 	if s == nil || s.maps[name] == nil {
 		return ""
 	}
@@ -90,16 +90,16 @@ func (s *Site) mapValue(name string, r *Request, c context) string {
 	}
 
 	for _, i := range m.others {
-		if i < found && r.capture(&m.patterns[i], text, m.of.Uses("clean_path")) {
+		if i < found && r.capture(&m.patterns[i], text, m.of) {
 			found = i
 		}
 	}
 
 	if found == len(m.patterns) {
-		return m.fallback.expand(r, c)
+		return m.fallback.expand(r, c, raw)
 	}
 
-	return m.values[found].expand(r, c)
+	return m.values[found].expand(r, c, raw)
 }
 
 func lowerASCII(text string) string {

@@ -42,19 +42,36 @@ func compileEither(text string, regex, ignoreCase bool) (pattern, error) {
 
 // groups are the values of {1} to {9}.
 type groups struct {
-	texts   []string // the whole match comes first
-	decoded bool     // they are parts of a decoded path
+	texts []string // the whole match comes first
+	of    Template // the text that they are parts of
+}
+
+var cleanPathTemplate = Template{parts: []part{{variable: "clean_path"}}}
+
+// Groups returns how many of the variables {1} to {9} a condition can fill.
+func Groups(c model.Condition) (most int) {
+	if !c.Regex || c.Not {
+		return 0
+	}
+
+	for _, text := range c.Patterns {
+		if re, err := syntax.Parse(text, syntax.Perl); err == nil {
+			most = max(most, re.MaxCap())
+		}
+	}
+
+	return most
 }
 
 // capture keeps the groups of a pattern that matches the text, if it has any. It reports whether the pattern matches.
-func (r *Request) capture(p *pattern, text string, decoded bool) bool {
+func (r *Request) capture(p *pattern, text string, of Template) bool {
 	if p.regex == nil || p.regex.NumSubexp() == 0 {
 		return p.match(text)
 	}
 
 	texts := p.regex.FindStringSubmatch(text)
 	if texts != nil {
-		r.groups = groups{texts, decoded}
+		r.groups = groups{texts, of}
 	}
 
 	return texts != nil
@@ -69,14 +86,14 @@ func (r *rule) capture(v *view) {
 		}
 
 		text := v.path
-		decoded := true
+		of := cleanPathTemplate
 		if c.on == model.Value {
 			text = c.value.Expand(v.Request)
-			decoded = c.value.Uses("clean_path")
+			of = c.value
 		}
 
 		for j := range c.patterns {
-			if v.capture(&c.patterns[j], text, decoded) {
+			if v.capture(&c.patterns[j], text, of) {
 				break
 			}
 		}

@@ -48,6 +48,25 @@ func (r *Request) Cookie(name string) (string, bool) {
 	return cookies.next(name)
 }
 
+// laxCookie finds a cookie as nginx does: in any case, and also after a comma. The value keeps its quotes.
+func (r *Request) laxCookie(name string) string {
+	for line := range r.Header.Values("Cookie") {
+		for pair := range strings.SplitSeq(line, ";") {
+			for pair != "" {
+				item, next, _ := strings.Cut(pair, ",")
+				key, _, hasValue := strings.Cut(item, "=")
+				if hasValue && message.IsWord(strings.Trim(key, " "), name) {
+					return strings.TrimLeft(pair[len(key)+1:], " ")
+				}
+
+				pair = next
+			}
+		}
+	}
+
+	return ""
+}
+
 // A cookieScanner reads Cookie headers. Unlike net/http, it keeps values with odd characters, because servers do.
 type cookieScanner struct {
 	fields message.Header

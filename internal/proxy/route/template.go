@@ -20,7 +20,20 @@ type Template struct {
 }
 
 // A part is a literal text, or a variable. The text of a variable such as header.NAME is that name.
-type part struct{ variable, text string }
+type part struct {
+	variable, text string
+	reading        string // empty for the usual one
+	raw            bool
+}
+
+// The other readings of a variable, as they follow its name.
+const (
+	firstLine  = "first" // of a header, as in nginx
+	lastInList = "last"  // of a header, as in HAProxy
+	laxly      = "lax"   // of a cookie, as in nginx
+)
+
+var readings = map[string][]string{"header": {firstLine, lastInList}, "cookie": {laxly}}
 
 // QuoteTemplate returns the template that expands to text.
 func QuoteTemplate(text string) model.Template {
@@ -30,10 +43,10 @@ func QuoteTemplate(text string) model.Template {
 // ParseTemplate compiles a template. It returns an error for an unknown variable or an unclosed brace.
 func ParseTemplate(text model.Template) (Template, error) { return ParseTemplateWith(text, nil) }
 
-// ParseURITemplate is ParseTemplate for a URL, or a path with its query. Decoded values are escaped in it.
+// ParseURITemplate is ParseTemplate for a URL, or a path with its query. Values are escaped in it.
 func ParseURITemplate(text model.Template) (Template, error) {
 	t, err := ParseTemplate(text)
-	t.context = inPath
+	t.context = inURL
 	return t, err
 }
 
@@ -72,19 +85,37 @@ func ParseTemplateWith(text model.Template, extra []string) (Template, error) {
 	return t, nil
 }
 
-func parseVariable(name string, extra []string) (part, error) {
+// parseVariable reads NAME[:READING][:raw].
+func parseVariable(text string, extra []string) (part, error) {
+	text, raw := strings.CutSuffix(text, ":raw")
+	kind, _, _ := strings.Cut(text, ".")
+
+	name, reading, _ := strings.Cut(text, ":")
+	if !slices.Contains(readings[kind], reading) {
+		name = text // a parameter's name may have a colon
+		reading = ""
+	}
+
+	p, err := parseName(name, extra)
+	p.reading = reading
+	p.raw = raw
+
+	return p, err
+}
+
+func parseName(name string, extra []string) (part, error) {
 	switch kind, own, _ := strings.Cut(name, "."); {
 	case slices.Contains(model.Variables, name), slices.Contains(extra, name) && !strings.HasSuffix(name, "."):
 		return part{variable: name}, nil
 	case len(name) == 1 && '1' <= name[0] && name[0] <= '9':
-		return part{"group", name}, nil
+		return part{variable: "group", text: name}, nil
 	case kind == "query" && own != "":
-		return part{"parameter", own}, nil
+		return part{variable: "parameter", text: own}, nil
 	case !httpguts.ValidHeaderFieldName(own):
 	case kind == "header", kind == "auth", kind == "response", kind == "upstream", kind == "previous", slices.Contains(extra, kind+"."):
-		return part{kind, textproto.CanonicalMIMEHeaderKey(own)}, nil
+		return part{variable: kind, text: textproto.CanonicalMIMEHeaderKey(own)}, nil
 	case kind == "cookie", kind == "map":
-		return part{kind, own}, nil
+		return part{variable: kind, text: own}, nil
 	}
 
 	if near := syntax.Nearest(name, slices.Concat(model.Variables, extra)); near != "" {
@@ -133,7 +164,7 @@ func (t Template) Is(variable string) bool { return len(t.parts) == 1 && t.Uses(
 
 // Expand returns the template's text for a request.
 func (t Template) Expand(r *Request) string {
-	text := t.expand(r, t.context)
+	text := t.expand(r, t.context, false)
 	if t.local && isSchemeRelative(text) {
 		text = "/" + strings.TrimLeft(text, `/\`)
 	}
@@ -145,18 +176,14 @@ func isSchemeRelative(text string) bool {
 	return strings.HasPrefix(text, "//") || strings.HasPrefix(text, `/\`)
 }
 
-func (t Template) expand(r *Request, c context) string {
+func (t Template) expand(r *Request, start context, raw bool) string {
 	if len(t.parts) == 1 {
-		return t.parts[0].expandIn(r, c)
+		return t.parts[0].expandIn(r, start, raw)
 	}
 
 	buffer := make([]byte, 0, 256)
 	for _, p := range t.parts {
-		text := p.expandIn(r, c)
-		buffer = append(buffer, text...)
-		if c == inPath && strings.Contains(text, "?") {
-			c = inQuery
-		}
+		buffer = append(buffer, p.expandIn(r, start.after(buffer), raw)...)
 	}
 
 	return string(buffer)

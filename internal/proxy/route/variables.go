@@ -1,82 +1,13 @@
 package route
 
 import (
-	"html"
 	"net/netip"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
 )
-
-// A context is the kind of text that a template makes. It decides how values are escaped.
-type context uint8
-
-const (
-	inText context = iota
-	inPath
-	inQuery
-	inHTML
-)
-
-// expandIn returns the part's text, escaped so that it means in the context what it meant in the request.
-func (p part) expandIn(r *Request, c context) string {
-	if p.variable == "map" {
-		return r.site.mapValue(p.text, r, c)
-	}
-
-	switch text := p.expand(r); {
-	case c == inText || p.variable == "":
-		return text
-	case c == inHTML:
-		return html.EscapeString(text)
-	case !p.isDecoded(r):
-		return text
-	case c == inQuery:
-		return strings.ReplaceAll(url.QueryEscape(text), "%2F", "/")
-	default:
-		return escapePath(text)
-	}
-}
-
-func (p part) isDecoded(r *Request) bool {
-	switch p.variable {
-	case "clean_path", "script_name", "path_info", "user":
-		return true
-	}
-	return p.variable == "group" && r.groups.decoded
-}
-
-// escapePath escapes the bytes that can't stand in a URL's path (RFC 3986, Section 3.3), and the
-// semicolon, which Tomcat would take for the start of a parameter.
-func escapePath(path string) string {
-	return escapeIf(path, func(c byte) bool {
-		return c <= ' ' || c >= 0x7f || strings.IndexByte("\"#%;<>?[\\]^`{|}", c) >= 0
-	})
-}
-
-func escapeIf(text string, needs func(byte) bool) string {
-	const digits = "0123456789ABCDEF"
-	var out []byte
-	for i := range len(text) {
-		switch c := text[i]; {
-		case needs(c) && out == nil:
-			out = append([]byte(text[:i]), '%', digits[c>>4], digits[c&15])
-		case needs(c):
-			out = append(out, '%', digits[c>>4], digits[c&15])
-		case out != nil:
-			out = append(out, c)
-		}
-	}
-
-	if out == nil {
-		return text
-	}
-
-	return string(out)
-}
 
 func (p part) expand(r *Request) string {
 	switch p.variable {
@@ -92,6 +23,9 @@ func (p part) expand(r *Request) string {
 	case "client_port":
 		return strconv.Itoa(int(r.Client.Port()))
 	case "cookie":
+		if p.reading == laxly {
+			return r.laxCookie(p.text)
+		}
 		value, _ := r.Cookie(p.text)
 		return value
 	case "document_root":
@@ -104,7 +38,7 @@ func (p part) expand(r *Request) string {
 		}
 		return ""
 	case "header":
-		return r.headerValue(p.text)
+		return r.headerValue(p.text, p.reading)
 	case "host":
 		if name := HostName(r.Host); strings.Contains(name, ":") {
 			return "[" + name + "]"
@@ -167,16 +101,43 @@ func (p part) expand(r *Request) string {
 	return p.text
 }
 
-// headerValue returns all values of a header as one.
-func (r *Request) headerValue(name string) string {
-	switch name {
-	case "Host":
+// headerValue returns the first line of a header, the last element of its list, or by default all lines as one.
+func (r *Request) headerValue(name, reading string) string {
+	switch {
+	case name == "Host":
 		return r.Host
-	case "Cookie":
+	case reading == firstLine:
+		return r.Header.Get(name)
+	case reading == lastInList:
+		return lastElement(r.Header, name)
+	case name == "Cookie":
 		return r.Header.Join(name, "; ")
 	}
 
 	return r.Header.Join(name, ", ")
+}
+
+// lastElement returns what follows the last comma outside quotes, in the last line of a header.
+func lastElement(h message.Header, name string) string {
+	var line string
+	for value := range h.Values(name) {
+		line = value
+	}
+
+	start := 0
+	quoted := false
+	for i := 0; i < len(line); i++ {
+		switch c := line[i]; {
+		case quoted && c == '\\':
+			i++
+		case c == '"':
+			quoted = !quoted
+		case c == ',' && !quoted:
+			start = i + 1
+		}
+	}
+
+	return message.Trim(line[start:])
 }
 
 // oneLine returns the lines of a response's header as one. Cookies can't be joined, so the first

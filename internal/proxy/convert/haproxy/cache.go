@@ -28,5 +28,8 @@ func (s scope) cache(use *line, name string) (*model.Cache, error) {
 	}
 
 	use.Note("Drover stores only responses that state a lifetime, and only for the requests of this rule")
-	return &model.Cache{}, nil
+
+	// HAProxy keeps these requests from its cache even if the response is public.
+	authorized := []model.Template{"{header.Authorization}"}
+	return &model.Cache{Bypass: authorized, NoStore: authorized}, nil
 }

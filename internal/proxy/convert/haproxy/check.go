@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"reflect"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/net/checker"
@@ -23,13 +24,14 @@ type check struct {
 
 // A probe is one connection of a check.
 type probe struct {
-	port int
-	tls  bool
-	sni  string
-	web  checker.HTTP
-	url  checker.URL
-	talk checker.Dialog
-	helo string
+	port    int
+	tls     bool
+	sni     string
+	web     checker.HTTP
+	url     checker.URL
+	request checker.Request
+	talk    checker.Dialog
+	helo    string
 }
 
 const checkOptions = "httpchk tcp-check ssl-hello-chk mysql-check pgsql-check redis-check smtpchk ldap-check"
@@ -196,6 +198,10 @@ func (c *check) build(s *server) (checks []checker.Check, err error) {
 		checks = append(checks, check)
 		if check.ProxyHeader != checks[0].ProxyHeader {
 			return nil, errors.New("all checks of a server send the PROXY header, or none")
+		}
+
+		if first := checks[0].HTTP; first != nil && check.HTTP != nil && !reflect.DeepEqual(first.Request, check.HTTP.Request) {
+			return checks[:1], errors.New("all checks of a server have the same method and headers, so only the first stays")
 		}
 	}
 

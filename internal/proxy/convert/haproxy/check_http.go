@@ -9,29 +9,44 @@ import (
 	"strconv"
 	"strings"
 
+	"golang.org/x/net/http/httpguts"
+
 	"github.com/drover-lvs/drover/internal/net/checker"
-	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-const usesGet = "Drover's check sends GET"
-
-var checkVersion = lazy.Compile(`^(?:HTTP/(1\.[01])(?:\r\n(?i:host): *([\w.:-]+))?(?:\r\n(?i:user-agent|connection|accept):[^\r]*)*(?:\r\n)*)?$`)
-
-// readRequest applies option httpchk.
+// readRequest applies option httpchk. Old files have headers after the version.
 func (p *probe) readRequest(l *line) error {
-	if l.word(2) != "GET" {
-		l.Note(usesGet)
-	}
-
 	path := cmp.Or(l.word(3), l.word(2), "/")
-	m := checkVersion.FindStringSubmatch(l.word(4))
-	if m == nil || len(l.words) > 5 || path[0] != '/' {
-		return errors.New("expected a method, a path, and at most a version with a Host header")
+	lines := strings.Split(strings.TrimRight(l.word(4), "\r\n"), "\r\n")
+	if lines[0] != "" && !has("HTTP/1.0 HTTP/1.1", lines[0]) || len(l.words) > 5 || path[0] != '/' {
+		return errors.New("expected a method, a path, and at most a version with headers")
 	}
 
 	p.url.Path = path
-	p.web.Version = checker.Version(m[1])
-	p.web.VirtualHost = m[2]
+	p.web.Version = checker.Version(strings.TrimPrefix(lines[0], "HTTP/"))
+	if l.word(3) != "" && httpguts.ValidHeaderFieldName(l.word(2)) {
+		p.request.Method = l.word(2)
+	}
+
+	for _, line := range lines[1:] {
+		name, value, _ := strings.Cut(line, ":")
+		if err := p.addHeader(name, strings.TrimSpace(value)); err != nil {
+			return err
+		}
+	}
+
+	return nil
+}
+
+func (p *probe) addHeader(name, value string) error {
+	switch {
+	case !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) || strings.Contains(value, "%"):
+		return errors.New("expected a header without variables")
+	case strings.EqualFold(name, "Host"):
+		p.web.VirtualHost = value
+	case !has("connection content-length transfer-encoding", strings.ToLower(name)): // the check ends its request itself
+		p.request.Headers = append(p.request.Headers, name+": "+value)
+	}
 
 	return nil
 }
@@ -51,16 +66,15 @@ func (p *probe) readHTTP(l *line) error {
 			p.url.Path = value
 		case option == "ver" && has("HTTP/1.0 HTTP/1.1", value):
 			p.web.Version = checker.Version(value[len("HTTP/"):])
-		case option == "hdr" && strings.EqualFold(value, "Host") && !strings.Contains(l.word(i+2), "%"):
+		case option == "hdr":
 			i++
-			p.web.VirtualHost = l.word(i + 1)
-		case option == "hdr" && has("user-agent connection accept", strings.ToLower(value)):
-			i++
-			l.Note("Drover's check sends its own headers")
-		case option == "meth" && value != "GET":
-			l.Note(usesGet)
-		case !has("meth comment", option):
-			return errors.New("the proxy's check sends only a path and a Host header")
+			if err := p.addHeader(value, l.word(i+1)); err != nil {
+				return err
+			}
+		case option == "meth" && httpguts.ValidHeaderFieldName(value):
+			p.request.Method = value
+		case option != "comment":
+			return errors.New("the proxy's check sends only a method, a path and headers")
 		}
 	}
 
@@ -155,6 +169,10 @@ func (p *probe) asHTTP(check *checker.Check, option *probe) {
 		URLs:        []checker.URL{url},
 		Version:     cmp.Or(p.web.Version, option.web.Version),
 		VirtualHost: cmp.Or(p.web.VirtualHost, option.web.VirtualHost),
+		Request: &checker.Request{
+			Method:  cmp.Or(p.request.Method, option.request.Method, "OPTIONS"),
+			Headers: slices.Concat(option.request.Headers, p.request.Headers),
+		},
 	}
 
 	if p.tls {

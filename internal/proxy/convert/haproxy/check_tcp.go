@@ -10,12 +10,18 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
+// oldHello is a ClientHello of SSL 3.0. A server answers with a handshake record or an alert, and for HAProxy either
+// means that it is up. A whole handshake would fail at a server that needs a name or a client's certificate.
+const oldHello = "\x16\x03\x00\x00\x2f" + // the record's type, version and length
+	"\x01\x00\x00\x2b\x03\x00" + // the message's type, length and version
+	"Drover checks that you speak TLS" + // 32 bytes in place of random ones
+	"\x00\x00\x04\x00\x2f\x00\x35\x01\x00" // no session, two ciphers, and no compression
+
 // readProtocol applies an option that names the protocol of the checks.
 func (p *probe) readProtocol(l *line) error {
 	switch l.word(1) {
 	case "ssl-hello-chk":
-		l.Note("Drover's check completes the handshake")
-		p.tls = true
+		p.talk = checker.Dialog{Request: oldHello, Receive: `^[\x15\x16]`}
 	case "mysql-check":
 		p.talk = checker.Dialog{Protocol: "mysql", User: l.after("user", "")}
 	case "pgsql-check": // PGSQL_CHECK would log in. HAProxy sends a StartupMessage, and expects a request to authenticate.
@@ -57,6 +63,10 @@ func (p *probe) readDialog(l *line) error {
 
 	switch {
 	case has("send send-binary", verb) && len(args) == 1:
+		if p.talk.Receive != "" && p.talk.Request == "" {
+			return errors.New("the proxy's check would send this before the server's greeting")
+		}
+
 		p.talk.Request += text
 		if p.talk.Receive != "" {
 			l.Note("Drover's check sends this without waiting for the earlier answers")

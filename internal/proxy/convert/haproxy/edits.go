@@ -116,16 +116,6 @@ func (s scope) afterResponse(when []model.Condition) (edits []model.HeaderEdit) 
 	return edits
 }
 
-var lastValue = lazy.Compile(`%\[(?:req\.)?hdr\(([\w-]+)\)\]`)
-
-// copiesLastValue reports whether a log format has an hdr() of a header that may be a list, which is any
-// header but Host. HAProxy takes only the last value of a list.
-func copiesLastValue(format string) bool {
-	return slices.ContainsFunc(lastValue.FindAllStringSubmatch(format, -1), func(m []string) bool {
-		return !strings.EqualFold(m[1], "Host")
-	})
-}
-
 // setVariable lets a variable stand for the value that a rule gives it. Only this rule may set it,
 // and for every request. It returns errDone on success, because the rule needs no step.
 func (s scope) setVariable(st *step, verb string, args []string) error {

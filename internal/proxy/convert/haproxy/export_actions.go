@@ -37,17 +37,32 @@ func variableOf(part string) string {
 
 // format returns a template as a log format.
 func format(t model.Template) string {
-	return templatePart.ReplaceAllStringFunc(string(t), func(part string) string {
+	return templatePart.ReplaceAllStringFunc(withoutRaw(t), func(part string) string {
 		return cmp.Or(formats[part], "%[var("+variableOf(part)+")]")
 	})
 }
+
+// headerSample returns the sample expression for {header.NAME}, whose name may have a reading.
+func headerSample(name string) string {
+	switch name, reading, _ := strings.Cut(name, ":"); reading {
+	case "first":
+		return "req.fhdr(" + name + ",1)"
+	case "last":
+		return "req.hdr(" + name + ")"
+	default:
+		return "req.fhdr(" + name + ")"
+	}
+}
+
+// withoutRaw returns a template's text without :raw. HAProxy escapes no value.
+func withoutRaw(t model.Template) string { return strings.ReplaceAll(string(t), ":raw}", "}") }
 
 // keepVariables stores the values that only some templates use.
 func (e *exporter) keepVariables(blocks []*block) {
 	var parts, tested []string
 	for _, b := range blocks {
 		for _, t := range templatesOf(&b.Rule) {
-			parts = append(parts, templatePart.FindAllString(string(t), -1)...)
+			parts = append(parts, templatePart.FindAllString(withoutRaw(t), -1)...)
 		}
 		for _, t := range templatesOf(&model.Rule{When: b.When})[1:] {
 			tested = append(tested, string(t))
@@ -58,7 +73,7 @@ func (e *exporter) keepVariables(blocks []*block) {
 
 	for _, part := range slices.Compact(parts) {
 		if name, ok := strings.CutPrefix(strings.Trim(part, "{}"), "header."); ok {
-			e.line("http-request set-var(%s) %s", variableOf(part), quote("req.fhdr("+name+")"))
+			e.line("http-request set-var(%s) %s", variableOf(part), quote(headerSample(name)))
 		} else if part == "{request_id}" {
 			e.line("http-request set-var(txn.request_id) uuid")
 		} else if part == "{query_suffix}" {

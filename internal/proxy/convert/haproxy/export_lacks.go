@@ -28,7 +28,7 @@ func (e *exporter) reportGaps(b *block, reason string, gaps ...gap) (found bool)
 
 // exportable reports whether HAProxy gets all variables of a template.
 func exportable(t model.Template) bool {
-	return !slices.ContainsFunc(templatePart.FindAllString(string(t), -1), func(part string) bool {
+	return !slices.ContainsFunc(templatePart.FindAllString(withoutRaw(t), -1), func(part string) bool {
 		return formats[part] == "" && !strings.HasPrefix(part, "{header.") &&
 			!has("{host} {http_host} {uri} {query} {query_suffix} {scheme} {forwarded_for} {request_id}", part)
 	})
@@ -57,8 +57,10 @@ func (e *exporter) reduce(b *block) {
 	on := func(setting *bool) bool { return a.Pool != "" && setting != nil && *setting }
 	e.reportGaps(b, "HAProxy has nothing like it",
 		gap{"accel_redirect", on(a.AccelRedirect)}, gap{"charset", a.Charset != ""},
+		gap{"queue", b.Guards.Limit != nil && b.Guards.Limit.Queue > 0},
 		gap{"buffer_requests", on(t.BufferRequests)}, gap{"buffer_responses", on(t.BufferResponses)})
 	e.reportGaps(b, "the export has one setting for all blocks", gap{"all_headers", on(t.AllHeaders)},
+		gap{"client_keepalive", t.ClientKeepAlive != nil && !*t.ClientKeepAlive},
 		gap{"client_read_timeout", t.ClientRead != 0 && t.ClientRead != usualTimeout}, gap{"client_write_timeout", t.ClientWrite != 0 && t.ClientWrite != usualTimeout})
 	e.reportGaps(b, "HAProxy has one timeout for a server", gap{"server_write_timeout", a.Pool != "" && t.ServerWrite != 0 && t.ServerWrite != t.ServerRead})
 }

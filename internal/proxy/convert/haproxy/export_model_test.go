@@ -20,7 +20,8 @@ var needless = map[string]string{
 	"At Warnings Access ACME Peers Buffers CacheSize":                         "they are about Drover's own process and file",
 	"Maps FastCGI Queue HashOn Certificates Networks Name Zone Found Leaving": "they count only with another field",
 	"Default.Redirect Default.Answer Default.Files":                           "the site has a pool, and a rule has these in its turn",
-	"Checks": "they are the director's, and no part of the model",
+	"ClientZone AccelIgnore":                                                  "they count only with a keyword that the export reports",
+	"Checks":                                                                  "they are the director's, and no part of the model",
 }
 
 // samplesOf has a value for the types whose zero value or inside says nothing.
@@ -61,6 +62,10 @@ func TestEveryFieldIsExportedOrReported(t *testing.T) {
 		}
 
 		sample, known := samplesOf[v.Type().String()]
+		if strings.HasSuffix(path, ".ClientKeepAlive") { // it is on by default
+			sample = new(false)
+		}
+
 		switch {
 		case v.Kind() == reflect.Struct:
 			for i := range v.NumField() {

@@ -171,12 +171,18 @@ func (e *exporter) httpCheck(p *model.Pool) *checker.HTTP {
 				e.line("http-check connect default")
 			}
 
-			host := ""
+			headers := ""
 			if name := cmp.Or(u.VirtualHost, h.VirtualHost); name != "" {
-				host = "hdr Host " + quote(strings.ReplaceAll(name, "%", "%%"))
+				headers = " hdr Host " + quote(strings.ReplaceAll(name, "%", "%%"))
 			}
 
-			e.line("http-check send meth GET uri %s %s", quote(u.Path), host)
+			request := cmp.Or(h.Request, &checker.Request{Method: "GET"})
+			for _, header := range request.Headers {
+				name, value, _ := strings.Cut(header, ":")
+				headers += " hdr " + quote(name) + " " + quote(strings.ReplaceAll(strings.TrimSpace(value), "%", "%%"))
+			}
+
+			e.line("http-check send meth %s uri %s%s", quote(request.Method), quote(u.Path), headers)
 
 			var statuses []string
 			for _, r := range u.Status {
@@ -232,10 +238,11 @@ func (e *exporter) server(p *model.Pool, s *model.Server, shared *checker.HTTP, 
 	add(p.Protocol == model.HTTP2 && p.TLS == nil, "proto h2")
 
 	if t := p.TLS; t != nil {
+		name := strings.TrimPrefix(t.Name, model.AnyName)
 		add(t.Insecure, "ssl verify none")
-		add(!t.Insecure, "ssl verify required ca-file %s verifyhost %s",
-			quote(cmp.Or(t.CAFile, "@system-ca")), quote(cmp.Or(t.Name, s.Host)))
-		add(t.Name != "" || named, "sni %s", quote("str("+cmp.Or(t.Name, s.Host)+")"))
+		add(!t.Insecure, "ssl verify required ca-file %s", quote(cmp.Or(t.CAFile, "@system-ca")))
+		add(!t.Insecure && t.Name != model.AnyName, "verifyhost %s", quote(cmp.Or(name, s.Host)))
+		add(name != "" || named, "sni %s", quote("str("+cmp.Or(name, s.Host)+")"))
 		add(p.Protocol == model.HTTP2, "alpn h2")
 	}
 

@@ -216,7 +216,7 @@ func both(a, b string) string { return strings.TrimSpace(a + " " + b) }
 
 // window returns a limit as a number of requests in a sliding period.
 func window(l *model.Limit) (int, time.Duration) {
-	burst := cmp.Or(l.Burst, l.Requests)
+	burst := cmp.Or(l.Burst, l.Requests) + l.Queue
 	return burst, time.Duration(float64(l.Per) * float64(burst) / float64(l.Requests))
 }
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -132,8 +131,8 @@ func (f *fetch) found(c model.Condition) (choice, error) {
 	if f.isParameter() {
 		f.method = "beg"
 		return f.match(c, []string{""})
-	} else if c.On == model.Cookie { // for HAProxy a comma also ends a cookie, and NAME or a final NAME= is none
-		return choice{{{On: model.Value, Name: "{header.Cookie}", Regex: true, Patterns: []string{`(?:^|[;,])\s*` + regexp.QuoteMeta(c.Name) + `\s*=.`}}}}, nil
+	} else if c.On == model.Cookie { // for HAProxy, NAME or a final NAME= is no cookie
+		return choice{{cookieFollowedBy(c.Name, ".")}}, nil
 	} else if c.On == model.Path || c.On == model.Method {
 		return yes, nil
 	} else if c.On == model.Host && f.withoutPort {

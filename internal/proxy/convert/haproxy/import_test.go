@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/test/convert/samples"
-	"github.com/drover-lvs/drover/test/must"
 )
 
 func lookup(name string) (string, bool) {
@@ -33,26 +32,6 @@ func TestWholeFiles(t *testing.T) {
 	} {
 		if _, err := Import("conf", row.text, lookup); !strings.Contains(fmt.Sprint(err), row.want) {
 			t.Errorf("%s: got %v, want %s", row.name, err, row.want)
-		}
-	}
-}
-
-// HAProxy also ends a cookie at a comma. The difference matters where a cookie decides about access.
-func TestAccessByCookieGetsARemark(t *testing.T) {
-	const file = "listen web\nmode http\nbind :80\nserver a 192.0.2.1:80\nhttp-request %s if { req.cook(role) guest }\n"
-
-	for action, want := range map[string]bool{
-		"deny":                true,
-		"allow":               true,
-		"return status 404":   true,
-		"set-header X-Role 1": false,
-	} {
-		result, err := Import("conf", fmt.Sprintf(file, action), lookup)
-		must.NoError(t, err)
-
-		rule := result.Lines[len(result.Lines)-1]
-		if got := strings.Contains(rule.Reason, "only a semicolon ends a cookie"); got != want {
-			t.Errorf("%s: remark: got %t, want %t; line: %+v", action, got, want, rule)
 		}
 	}
 }

@@ -24,9 +24,6 @@ func (p *proxy) setOption(l *line) (err error) {
 		for other := range strings.FieldsSeq(connectionModes) {
 			delete(p.options, other)
 		}
-		if has("httpclose forceclose", name) {
-			l.Note("Drover closes the server's connection, and keeps the client's")
-		}
 	case name == "http-buffer-request" && on:
 		l.Note("Drover waits for the whole body, not only for one buffer of it")
 	case has("forwardfor originalto", name) && on:
@@ -78,6 +75,9 @@ func (p *proxy) collect(a *model.Actions) {
 
 	if p.options["http-buffer-request"] != nil {
 		a.Transfer.BufferRequests = new(true)
+	}
+	if p.options["httpclose"] != nil || p.options["forceclose"] != nil {
+		a.Transfer.ClientKeepAlive = new(false)
 	}
 	if p.compress {
 		a.Compress = new(true)

@@ -3,6 +3,7 @@ package haproxy
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -74,6 +75,8 @@ func (f *fetch) match(c model.Condition, values []string) (choice, error) {
 	switch c.On {
 	case model.Host, model.Method, model.Source:
 		c.IgnoreCase = false
+	case model.Cookie:
+		c = amongCookies(c)
 	case model.Path:
 		c, possible = convert.Path(c.IgnoreCase, c.Patterns...)
 	}
@@ -83,6 +86,28 @@ func (f *fetch) match(c model.Condition, values []string) (choice, error) {
 	}
 
 	return choice{{c}}, nil
+}
+
+// amongCookies turns a condition on a cookie into one on the whole header. For HAProxy a comma also ends a cookie,
+// unless a quote comes before it.
+func amongCookies(c model.Condition) model.Condition {
+	var values []string
+	for _, glob := range c.Patterns {
+		values = append(values, strings.ReplaceAll(convert.Regexp(glob), ".*", `[^;,"]*(?:".*)?`))
+	}
+
+	group := "(?:"
+	if c.IgnoreCase {
+		group = "(?i:"
+	}
+
+	return cookieFollowedBy(c.Name, `\s*`+group+strings.Join(values, "|")+`)\s*(?:[;,]|$)`)
+}
+
+// cookieFollowedBy returns the condition that an expression matches after a cookie's name and its equals sign.
+func cookieFollowedBy(name, expression string) model.Condition {
+	pattern := `(?:^|[;,])\s*` + regexp.QuoteMeta(name) + `\s*=` + expression
+	return model.Condition{On: model.Value, Name: "{header.Cookie}", Regex: true, Patterns: []string{pattern}}
 }
 
 func needsRegex(expression string) bool {

@@ -104,18 +104,13 @@ func (im *importer) readServer(l *line, options []string, clientPort uint16) (_ 
 		s.Weight = 0
 	}
 
-	switch _, notAnAddress := netip.ParseAddr(s.Host); {
+	switch {
 	case !s.tls:
 		s.verify = model.ServerTLS{}
 	case s.verify.Insecure:
 		s.verify.CAFile = ""
-	case s.verify.Name != "" || err != nil:
-	case notAnAddress == nil:
-		l.Refuse("Drover also verifies the certificate's name: write it in tls { name }")
-	case s.Socket != "":
-		err = errors.New("expected verifyhost for a socket")
-	default:
-		l.Note("Drover also verifies that the certificate has the server's name")
+	case s.verify.Name == "":
+		s.verify.Name = model.AnyName
 	}
 
 	return s, err

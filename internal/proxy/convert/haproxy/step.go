@@ -148,12 +148,7 @@ func (s scope) translate(st *step, earlier []step) (unsure error) {
 		}
 	}
 
-	controlsAccess := st.deny || st.allow || st.keepsOut()
-	if controlsAccess && st.when.has(func(c model.Condition) bool { return c.On == model.Cookie }) {
-		st.Note("for Drover only a semicolon ends a cookie, so it does not see one after a comma")
-	}
-	if slices.ContainsFunc(action, copiesLastValue) ||
-		strings.HasSuffix(st.word(1), "replace-header") && !has("host "+oneLine, strings.ToLower(st.word(2))) {
+	if strings.HasSuffix(st.word(1), "replace-header") && !has("host "+oneLine, strings.ToLower(st.word(2))) {
 		st.Note("Drover takes all values of the header as one")
 	}
 

@@ -115,7 +115,11 @@ func (s scope) sample(text string) (model.Template, error) {
 		return s.serverName()
 	case s.response:
 	case header != nil && header[1] != "res.":
-		return s.before.header(header[2])
+		value, err := s.before.header(header[2])
+		if value == model.Template("{header."+header[2]+"}") && !strings.HasSuffix(name, "fhdr") {
+			value = model.Template("{header." + header[2] + ":last}")
+		}
+		return value, err
 	case portless.MatchString(text) && !s.before.edits("Host"):
 		return "{host}", nil
 	case text == "path":

@@ -84,7 +84,7 @@ func TestTranslations(t *testing.T) {
 		{"hidden files", "http-request deny if { path_beg /. }" + s, "path /.*|deny all"},
 		{"cookie", "http-request deny if { cook(bad) -m found }" + s, "{header.Cookie}|[;,]|*=.|deny all"},
 		{"FIFO as a page", "errorfile 503 fifo" + s, "REFUSED|!error_page"},
-		{"variable", "http-request set-var(txn.o) hdr(origin)\nhttp-response set-header A %[var(txn.o)]" + s, `header A "{header.origin}"`},
+		{"variable", "http-request set-var(txn.o) hdr(origin)\nhttp-response set-header A %[var(txn.o)]" + s, `header A "{header.origin:last}"`},
 		{"uncertain variable", "http-request set-var(txn.p) path if METH_GET\nhttp-request deny if { var(txn.p) /a }" + s, "REFUSED|deny all|!when"},
 		{"password", "http-request auth realm R unless { http_auth_group(u) g }" + s + users, "basic_auth R|user b |!user a "},
 		{"password that allows", "http-request allow if { http_auth(u) }\nhttp-request auth" + s + users, "REFUSED|deny all"},

@@ -1,6 +1,7 @@
 package nginx
 
 import (
+	"cmp"
 	"errors"
 	"net/netip"
 	"slices"
@@ -56,17 +57,31 @@ func authRequest(_ *scope, d *directive, g *model.Guards) error {
 	return nil
 }
 
-// fromAnswer returns the value that an auth_request_set gives a variable.
-func (s *scope) fromAnswer(name string) (model.Template, bool) {
-	for _, d := range s.at.settings.lists["auth_request_set"] {
-		header, ok := strings.CutPrefix(variableName(d.arg(1)), "upstream_http_")
-		if ok && variableName(d.arg(0)) == name && variable.FindString(d.arg(1)) == d.arg(1) && header != "" {
-			d.Translate()
-			return model.Template("{auth." + strings.ReplaceAll(header, "_", "-") + "}"), true
-		}
+// fromAnswer returns the value that an auth_request_set gives a variable. The value stays when the request moves to
+// another location.
+func (s *scope) fromAnswer(name string) (value model.Template, found bool) {
+	setsOther := func(d *directive) bool { return variableName(d.arg(0)) != name }
+	lines := slices.DeleteFunc(slices.Clone(s.at.settings.lists["auth_request_set"]), setsOther)
+	asksItself := cmp.Or(s.at.settings.one["auth_request"].arg(0), "off") != "off"
+	if len(lines) == 0 && (s.at.kind == "@" || !asksItself) {
+		lines = slices.DeleteFunc(slices.Clone(s.answers), setsOther)
 	}
 
-	return "", false
+	for _, d := range lines {
+		header, ok := strings.CutPrefix(variableName(d.arg(1)), "upstream_http_")
+		own := model.Template("{auth." + strings.ReplaceAll(header, "_", "-") + "}")
+
+		isHeader := ok && header != "" && variable.FindString(d.arg(1)) == d.arg(1)
+		if !isHeader || found && own != value {
+			return "", false
+		}
+
+		d.Translate()
+		value = own
+		found = true
+	}
+
+	return value, found
 }
 
 // satisfiesAny reports whether a client needs either an allowed address or authentication.

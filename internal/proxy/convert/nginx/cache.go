@@ -68,6 +68,30 @@ func (s *scope) cache(module string, a *model.Actions) {
 	}
 }
 
+// bypassAfterRewrite keeps rewritten requests from a cache whose switches a script has set by the earlier path or query.
+// Drover would compute the switches from the new ones, and store a private page.
+func (sv *server) bypassAfterRewrite(s *scope, a *model.Actions) {
+	set := &s.at.settings
+	module := s.at.module()
+	lines := slices.Concat(set.lists[module+"_cache_bypass"], set.lists[module+"_no_cache"])
+
+	i := slices.IndexFunc(lines, func(d *directive) bool {
+		names := variable.FindAllString(strings.Join(d.args, " "), -1)
+		return slices.ContainsFunc(names, func(name string) bool { return s.moves(s.vars[variableName(name)]) })
+	})
+
+	switch {
+	case i < 0 || a.Cache == nil:
+	case a.Rewrite != "":
+		lines[i].Refuse("%s; nothing is cached", staleValue)
+		a.Cache = nil
+	case sv.rewrites:
+		lines[i].Note("Drover caches no request after a rewrite, which may change this value")
+		afterRewrite := model.Map{Of: "{label}", Cases: []model.Case{{Pattern: rewritten + "*", Value: "1"}}}
+		a.Cache.NoStore = append(a.Cache.NoStore, s.need(s.add("rewritten", afterRewrite, nil)))
+	}
+}
+
 func lifetimes(lines []*directive) (list []model.Lifetime) {
 	var taken []int // the first line for a status counts
 	for _, d := range lines {

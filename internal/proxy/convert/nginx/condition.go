@@ -19,6 +19,8 @@ type test struct {
 	subject model.Template
 	text    string // for =
 	pattern pattern
+
+	turnsAway bool // the block only refuses or redirects
 }
 
 var isFalse = pattern{text: "^0?$"}
@@ -64,12 +66,7 @@ func (s *scope) readTest(d *directive) (t test, err error) {
 		err = s.compareWithVariable(&t)
 	}
 
-	if strings.HasPrefix(t.word, "$cookie_") {
-		d.Note("Drover minds the case of a cookie's name, and nginx does not")
-	} else if strings.HasPrefix(t.word, "$http_") && t.not != (len(words) == 1) {
-		d.Note("if the header comes twice, Drover may test another value than nginx")
-	}
-
+	t.turnsAway = len(d.block) == 1 && d.block[0].name == "return" && !strings.HasPrefix(d.block[0].arg(0), "2")
 	t.subject = s.lasting(t.subject)
 	return t, err
 }
@@ -103,10 +100,12 @@ func (t test) conditions(groups bool) []model.Condition {
 		c.Patterns = t.pattern.globs()
 	}
 
+	// A condition on a header tests all its lines, and nginx only the first. That may only turn more requests away.
 	name, ok := strings.CutPrefix(string(t.subject), "{header.")
-	if ok && strings.HasPrefix(t.word, "$http_") {
+	name, firstLine := strings.CutSuffix(name, ":first}")
+	if ok && firstLine && t.turnsAway && !t.not && strings.HasPrefix(t.word, "$http_") {
 		c.On = model.Header
-		c.Name = strings.TrimSuffix(name, "}")
+		c.Name = name
 	}
 
 	c.IgnoreCase = t.pattern.fold && (c.On == model.Header || c.On == model.Query)

@@ -1,7 +1,6 @@
 package nginx
 
 import (
-	"cmp"
 	"net/netip"
 	"strings"
 	"time"
@@ -96,12 +95,20 @@ func (im *importer) readZone(d *directive) {
 	d.Translate()
 }
 
+// A clientLimit is the smallest limit_conn of a block.
+type clientLimit struct {
+	most int
+	zone string
+}
+
 // otherGuard translates limit_conn as far as Drover can, and closes a block for the guards that it lacks.
 func (im *importer) otherGuard(s *settings, d *directive) {
 	most, err := number(d.arg(1), 1, 65535)
 	if d.name == "limit_conn" && err == nil && im.perClient[d.arg(0)] && !s.inLocation {
-		im.Config.MaxClientRequests = min(most, cmp.Or(im.Config.MaxClientRequests, most))
-		d.Note("the smallest such limit counts for all sites, and Drover answers 429 above it")
+		if s.perClient.most == 0 || most < s.perClient.most {
+			s.perClient = clientLimit{most, d.arg(0)}
+		}
+		d.Note("Drover answers 429 above the limit")
 	} else {
 		s.guards[d.name] = d.arg(0) != "off" || d.name == "limit_conn"
 		if s.guards[d.name] {

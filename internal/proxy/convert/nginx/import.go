@@ -21,6 +21,7 @@ type importer struct {
 	rates     map[model.Limit]*model.Limit
 	perClient map[string]bool          // the zones of limit_conn that count by the client's address
 	inactive  map[string]time.Duration // for which each cache keeps what nobody asks for
+	timeouts  map[string]time.Duration // see longest
 }
 
 // Import translates the text of an nginx.conf, or of a file that its http block includes. It
@@ -35,6 +36,7 @@ func Import(file, text string) (*convert.Result, error) {
 		zones:     map[string]zone{},
 		rates:     map[model.Limit]*model.Limit{},
 		perClient: map[string]bool{},
+		timeouts:  map[string]time.Duration{},
 		inactive:  map[string]time.Duration{},
 	}
 

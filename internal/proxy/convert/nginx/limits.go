@@ -27,7 +27,7 @@ func (sv *server) limits(s *scope) (list []limit, ok bool) {
 	for _, d := range set.lists["limit_req"] {
 		var z zone
 		burst := 0
-		delays := true
+		undelayed := 0
 		for _, arg := range d.args {
 			switch key, value, _ := strings.Cut(arg, "="); key {
 			case "zone":
@@ -35,7 +35,9 @@ func (sv *server) limits(s *scope) (list []limit, ok bool) {
 			case "burst":
 				burst, _ = number(value, 0, 1_000_000)
 			case "nodelay":
-				delays = false
+				undelayed = 1_000_000
+			case "delay":
+				undelayed, _ = number(value, 0, 1_000_000)
 			}
 		}
 
@@ -50,15 +52,15 @@ func (sv *server) limits(s *scope) (list []limit, ok bool) {
 			return nil, false
 		}
 
-		z.rate.Burst = burst + 1
+		undelayed = min(undelayed, burst)
+		z.rate.Burst = undelayed + 1
+		z.rate.Queue = burst - undelayed
 		if sv.rates[z.rate] == nil {
 			sv.rates[z.rate] = &z.rate
 		}
 
 		list = append(list, limit{sv.rates[z.rate], s.need(key)})
-		if delays && burst > 0 {
-			d.Note("Drover passes a burst at once, and answers 429 above it")
-		} else if set.use("limit_req_status").arg(0) != "429" {
+		if set.use("limit_req_status").arg(0) != "429" {
 			d.Note("Drover answers 429 above the limit")
 		}
 

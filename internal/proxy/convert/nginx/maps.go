@@ -24,6 +24,8 @@ type tables struct {
 	all   []*table // each uses only those before it
 	open  []string // that are being translated
 	cases int
+
+	answers []*directive // the auth_request_set lines of all locations
 }
 
 type table struct {
@@ -203,7 +205,6 @@ func (s *scope) mapCases(d *directive, m *model.Map) (err error) {
 		case len(e.args) == 0:
 			if e.name == "hostnames" {
 				hostnames = true
-				e.Note("a name with a final dot matches no line here, and does in nginx")
 			}
 			continue
 
@@ -238,6 +239,12 @@ func (s *scope) mapCases(d *directive, m *model.Map) (err error) {
 
 	for _, wild := range ranks[leadingStar:expression] {
 		slices.SortStableFunc(wild, func(a, b model.Case) int { return len(b.Pattern) - len(a.Pattern) })
+	}
+
+	// nginx drops a final dot from a host name. {host} has none.
+	if hostnames && m.Of != "{host}" {
+		withDot := pattern{text: `^(.*)\.$`}
+		m.Of = s.add("hostname", model.Map{Of: m.Of, Cases: withDot.cases("{1}", ""), Default: m.Of}, nil)
 	}
 
 	m.Cases = slices.Concat(ranks[:]...)

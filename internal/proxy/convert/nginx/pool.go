@@ -249,9 +249,14 @@ func (s *settings) transfer(module string) model.Transfer {
 	t.ClientRead = s.use("client_body_timeout").time()
 	t.ClientWrite = s.use("send_timeout").time()
 
-	if s.on("underscores_in_headers") || s.use("ignore_invalid_headers").arg(0) == "off" {
+	if s.takesUnderscores() {
 		t.AllHeaders = new(true)
 	}
 
 	return t
+}
+
+// takesUnderscores reports whether nginx keeps request headers with underscores in their names.
+func (s *settings) takesUnderscores() bool {
+	return s.on("underscores_in_headers") || s.use("ignore_invalid_headers").arg(0) == "off"
 }

@@ -35,6 +35,8 @@ func (sv *server) pass(l *location, s *scope, a *model.Actions) bool {
 	set.accelHeaders(module, a)
 	set.hideHeaders(module, a)
 	s.cache(module, a)
+	sv.bypassAfterRewrite(s, a)
+
 	return true
 }
 

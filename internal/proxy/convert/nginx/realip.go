@@ -11,11 +11,12 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 )
 
-// realIP has the settings of nginx's realip module. Drover has one list of trusted proxies for all sites, and always
-// reads X-Forwarded-For recursively.
+// realIP has the settings of nginx's realip module. Drover has one list of trusted proxies and one header for all
+// sites, and always reads X-Forwarded-For recursively.
 type realIP struct {
 	from         []*directive // set_real_ip_from
 	forwardedFor bool         // nginx's default header is X-Real-IP
+	otherHeader  string       // that is read instead
 	recursive    bool
 }
 
@@ -41,7 +42,9 @@ func (im *importer) knowsClient(s *settings) bool {
 	}
 
 	reason := "another block has a set_real_ip_from, which Drover would apply here too"
-	if everyone && !s.realIP.recursive {
+	if s.realIP.from != nil && s.realIP.otherHeader != im.Config.ClientIPHeader {
+		reason = "another block has another real_ip_header, which Drover would apply here too"
+	} else if everyone && !s.realIP.recursive && s.realIP.otherHeader == "" {
 		reason = "Drover skips all trusted addresses in X-Forwarded-For, so any client could forge its own"
 	} else if slices.Equal(prefixes(&own), prefixes(&all)) {
 		return true
@@ -66,8 +69,10 @@ func (im *importer) setRealIP(r *realIP, d *directive) error {
 
 	case "real_ip_header":
 		r.forwardedFor = true
+		r.otherHeader = ""
 		if strings.EqualFold(value, "CF-Connecting-IP") {
-			d.Note("Drover reads X-Forwarded-For, which Cloudflare sends too")
+			r.otherHeader = "CF-Connecting-IP"
+			im.Config.ClientIPHeader = r.otherHeader
 		} else if !strings.EqualFold(value, "X-Forwarded-For") {
 			return errors.New("the proxy reads the client's address only from X-Forwarded-For")
 		}

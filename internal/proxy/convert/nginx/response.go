@@ -16,6 +16,10 @@ func (sv *server) responseActions(l *location, s scope, a *model.Actions) {
 	set := &l.settings
 	s.at = l
 
+	if set.closesClient {
+		a.Transfer.ClientKeepAlive = new(false)
+	}
+
 	if set.on("gzip") {
 		a.Compress = new(true)
 		for _, name := range strings.Fields("gzip_types gzip_min_length gzip_proxied gzip_disable gzip_vary gzip_http_version") {

@@ -24,6 +24,10 @@ func (sv *server) survey() {
 		sv.movesPaths = sv.movesPaths || moves || d.name == "try_files"
 		sv.hasInternal = sv.hasInternal || d.name == "internal"
 
+		if d.name == "auth_request_set" {
+			sv.given.answers = append(sv.given.answers, d)
+		}
+
 		isFileTest := d.name == "if" && fileTest.MatchString(strings.Join(d.args, " "))
 		sv.testsFiles = sv.testsFiles || d.name == "break" || isFileTest
 	})
@@ -86,6 +90,12 @@ func (sv *server) translateLocations() {
 	final, others := order(sv.top, nil)
 	sv.entries = slices.Concat(final, others, []entry{{location: sv.rest}})
 
+	sv.setters = slices.Clone(sv.named)
+	for _, e := range sv.entries {
+		sv.setters = append(sv.setters, e.location)
+	}
+	sv.setters = slices.DeleteFunc(sv.setters, func(l *location) bool { return l.variables() == nil })
+
 	s, reached := sv.serverScript()
 	if !reached && len(sv.settings.lists["error_page"]) == 0 {
 		return
@@ -135,6 +145,7 @@ func (sv *server) serverScript() (scope, bool) {
 
 // enter adds the rules of one location.
 func (sv *server) enter(e entry, outer scope) {
+	outer.carried = sv.carriedInto(e.location)
 	sc := sv.newScript(e.location, outer)
 	ways := []way{{when: e.when, branches: []branch{{location: e.location}}}}
 
@@ -144,14 +155,14 @@ func (sv *server) enter(e entry, outer scope) {
 
 	if d := e.settings.internal; d != nil && e.kind != "@" {
 		outside, _ := narrow(ways, []model.Condition{sv.fromOutside()})
-		_ = sc.each(d, outside, func(_ *location, r *model.Rule) error {
+		_ = sc.beforeScript().each(d, outside, func(_ *location, r *model.Rule) error {
 			r.Actions = fixed(404)
 			return nil
 		}) // it can't fail
 	}
 
 	if e.addSlash {
-		_ = sc.each(e.directive, ways, func(_ *location, r *model.Rule) error {
+		_ = sc.beforeScript().each(e.directive, ways, func(_ *location, r *model.Rule) error {
 			r.Actions.Redirect = &model.Redirect{To: "{path}/{query_suffix}", Status: 301}
 			return nil
 		})

@@ -58,6 +58,20 @@ func (sv *server) newScript(l *location, s scope) *script {
 	return sc
 }
 
+// beforeScript returns a copy for the responses that come before the script, which has not yet set its variables.
+func (sc *script) beforeScript() *script {
+	early := *sc
+	early.carried = nil
+
+	for _, name := range sc.top.variables() {
+		if _, known := early.vars[name]; !known && sc.blocks[name] == nil {
+			early.define(name, "")
+		}
+	}
+
+	return &early
+}
+
 func (sc *script) inServer() bool { return sc.top.directive == sc.block }
 
 // run translates some lines for the requests that reach them. It returns the ways past the last.
@@ -214,6 +228,8 @@ func (sc *script) set(d *directive) error {
 	value = model.Template(strings.ReplaceAll(string(value), "{upstream.", "{previous."))
 
 	sc.define(name, value)
+	sc.carried = slices.DeleteFunc(slices.Clone(sc.carried), func(other string) bool { return other == name })
+
 	if sc.movesPaths && sc.moves(value) {
 		d.Note(staleValue)
 	}

@@ -31,6 +31,7 @@ type server struct {
 	rewrites, movesPaths, hasInternal, testsFiles bool
 
 	entries []entry
+	setters []*location // those that set a variable
 	rules   []model.Rule
 	labels  int
 	doubles bool // a rule gives the label doubled
@@ -265,6 +266,9 @@ func (im *importer) addSites(servers []*server) {
 			At:     sv.block.At(),
 			Guards: model.Guards{MaxBody: sv.settings.maxBody},
 			Maps:   sv.given.needed(),
+
+			MaxClientRequests: sv.settings.perClient.most,
+			ClientZone:        sv.settings.perClient.zone,
 		}
 
 		im.SetRules(&base, sv.rules)

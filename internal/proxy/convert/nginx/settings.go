@@ -1,6 +1,7 @@
 package nginx
 
 import (
+	"cmp"
 	"errors"
 	"maps"
 	"mime"
@@ -23,6 +24,8 @@ type settings struct {
 	guards       map[string]bool // refused guards that an inner block can switch off
 	inLocation   bool
 	maxBody      int64
+	perClient    clientLimit
+	closesClient bool // keepalive_timeout is 0
 	realIP       realIP
 	defaultType  string
 	internal     *directive
@@ -59,6 +62,7 @@ func (im *importer) settings(parent settings, list []*directive) settings {
 	s.certificates = nil
 	s.keys = nil
 	s.realIP.from = nil
+	s.perClient = clientLimit{}
 
 	own := map[string][]*directive{}
 	for _, d := range list {
@@ -91,6 +95,7 @@ func (im *importer) settings(parent settings, list []*directive) settings {
 	}
 
 	maps.Copy(s.lists, own)
+	s.perClient = cmp.Or(s.perClient, parent.perClient)
 	if s.certificates == nil {
 		s.certificates = parent.certificates
 	}
@@ -128,12 +133,10 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 	case "client_max_body_size":
 		s.maxBody, err = size(value)
 	case "keepalive_timeout":
-		im.Config.IdleTimeout = positive(d, im.Config.IdleTimeout)
-		if d.time() == 0 {
-			d.Note("Drover keeps a client's connection open")
-		}
+		im.Config.IdleTimeout = cmp.Or(im.longest(d), im.Config.IdleTimeout)
+		s.closesClient = d.time() == 0
 	case "client_header_timeout":
-		im.Config.HeaderTimeout = positive(d, im.Config.HeaderTimeout)
+		im.Config.HeaderTimeout = cmp.Or(im.longest(d), im.Config.HeaderTimeout)
 	case "large_client_header_buffers":
 		count, _ := number(value, 1, 1000)
 		each, _ := size(d.arg(1))
@@ -171,12 +174,10 @@ func (im *importer) set(s *settings, d *directive) (err error) {
 	return err
 }
 
-// positive returns the time that a directive sets, or otherwise for zero.
-func positive(d *directive, otherwise time.Duration) time.Duration {
-	if t := d.time(); t > 0 {
-		return t
-	}
-	return otherwise
+// longest returns the longest time that a directive has had so far. Drover has one such timeout for all sites.
+func (im *importer) longest(d *directive) time.Duration {
+	im.timeouts[d.name] = max(im.timeouts[d.name], d.time())
+	return im.timeouts[d.name]
 }
 
 func isMediaType(text string) bool {

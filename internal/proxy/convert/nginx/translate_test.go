@@ -75,7 +75,7 @@ func TestTranslations(t *testing.T) {
 		{"no reuse", in(pass), "reuse off"},
 		{"long connect", in("proxy_connect_timeout 7200;" + pass), "connect_timeout 4294s"},
 		{"passive health", two + in("proxy_pass http://u;"), "passive_check"},
-		{"forwarding header", in("proxy_set_header X-Forwarded-Proto $http_x_forwarded_proto;" + pass), "{header.x-forwarded-proto}"},
+		{"forwarding header", in("proxy_set_header X-Forwarded-Proto $http_x_forwarded_proto;" + pass), "{header.x-forwarded-proto:first}"},
 		{"rewrite with a query", in("rewrite ^/a/(.+) /b?c=$1 last;"), `reroute "/b?c={1}{map.and_args}" @rewrite`},
 		{"two rewrites", in("rewrite ^/ab /ac; rewrite ^/ac /d;"), "label rewrite-1 { path /ac* { reroute"},
 		{"set in an if", in(`set $v 0; if ($arg_a = 1) { set $v 2; } return 200 $v;`), `map v "{query.a}" { match 1 2 default 0 }`},

@@ -99,8 +99,9 @@ func isBuiltIn(text string) bool {
 // changing it, so copies of a scope don't affect each other.
 type scope struct {
 	*tables
-	at   *location
-	vars map[string]model.Template
+	at      *location
+	vars    map[string]model.Template
+	carried []string // the variables whose value may come from another location
 
 	// {1} to {9} stand for the capture groups of the regular expression matched, applied to subject.
 	matched pattern
@@ -156,6 +157,10 @@ func (s *scope) expand(text string) (out model.Template, err error) {
 // value returns the template for a variable, whose name is spelled as in the file.
 func (s *scope) value(written string) (model.Template, error) {
 	name := strings.ToLower(written)
+	if slices.Contains(s.carried, name) {
+		return "", fmt.Errorf("another location sets $%s before it sends requests here, and Drover keeps no such value", name)
+	}
+
 	if value, ok := s.vars[name]; ok {
 		return value, nil
 	} else if d := s.blocks[name]; d != nil {
@@ -167,13 +172,32 @@ func (s *scope) value(written string) (model.Template, error) {
 	} else if m, ok := derived[name]; ok {
 		return s.add(name, m, nil), nil
 	} else if own, ok := strings.CutPrefix(written, "cookie_"); ok && own != "" {
-		// Drover's cookie names are case-sensitive, so the name keeps its spelling.
-		return model.Template("{cookie." + own + "}"), nil
+		return model.Template("{cookie." + own + ":lax}"), nil
+	} else if own, ok := strings.CutPrefix(name, "http_"); ok && own != "" && own != "host" {
+		return s.header(own), nil
 	} else if value, ok := builtIn(name); ok {
 		return value, nil
 	}
 
 	return "", fmt.Errorf("the proxy has no variable like $%s here", name)
+}
+
+// header returns the template for $http_NAME. Of most headers, nginx takes only the first line.
+func (s *scope) header(name string) model.Template {
+	spelled := strings.ReplaceAll(name, "_", "-")
+	if name == "cookie" || name == "x_forwarded_for" {
+		return model.Template("{header." + spelled + "}")
+	}
+
+	value := model.Template("{header." + spelled + ":first}")
+	twin := "{header." + name + ":first}"
+	_, unusual := route.RespellHeaders(twin)
+	if spelled == name || unusual != nil || s.at == nil || !s.at.settings.takesUnderscores() {
+		return value
+	}
+
+	cases := []model.Case{{Pattern: "?*", Value: value}}
+	return s.add("http_"+name, model.Map{Of: value, Cases: cases, Default: model.Template(twin)}, nil)
 }
 
 // match defines a variable for each capture group of the regular expression p, applied to subject.

@@ -1,0 +1,61 @@
+package cache
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/message"
+)
+
+// serveRanges makes the server honor ranges of a text. It returns the Range headers that the server gets.
+func (r *rig) serveRanges(text string) *[]string {
+	ranges := new([]string)
+	r.server = func(w message.ResponseWriter, q *message.Request) {
+		*ranges = append(*ranges, q.Header.Get("Range"))
+		message.ServeContent(w, q, time.Time{}, strings.NewReader(text))
+	}
+
+	return ranges
+}
+
+func TestRangesFill(t *testing.T) {
+	run(t, "whole file", func(r *rig) {
+		r.serveRanges("film")
+		r.expect("Range: bytes=0-", "miss 206 film")
+		r.expect("Range: bytes=1-", "hit 206 ilm")
+		r.expect("", "hit 200 film")
+	})
+
+	run(t, "parts", func(r *rig) {
+		r.serveRanges("film")
+		r.expect("Range: bytes=0-1", "miss 206 fi")
+		r.expect("Range: bytes=2-", "miss 206 lm")
+		r.expect("Range: bytes=1-2", "hit 206 il")
+
+		time.Sleep(time.Hour)
+		r.expect("Range: bytes=2-", "miss 206 lm")
+		r.expect("Range: bytes=2-", "hit 206 lm")
+	})
+
+	for name, row := range map[string]struct {
+		response string
+		size     int
+	}{
+		"large file":   {"Cache-Control: max-age=60", 1<<17 + 1},
+		"private file": {"Cache-Control: private", 4},
+	} {
+		run(t, name, func(r *rig) {
+			r.response = row.response
+			ranges := r.serveRanges(strings.Repeat("x", row.size))
+			for range 3 {
+				r.expect("Range: bytes=0-1", "miss 206 xx")
+			}
+
+			if slices.Contains(*ranges, "") {
+				r.Errorf("the server got the ranges %q, want one in each request", *ranges)
+			}
+		})
+	}
+}
