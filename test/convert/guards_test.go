@@ -48,6 +48,16 @@ func TestLikeTheSource(t *testing.T) {
 		"keepalive_timeout 0": nginx("", "keepalive_timeout 0;", series{Method: "GET"}),
 		"httpclose":           haproxy("option httpclose", series{Method: "GET"}),
 
+		"http-reuse never":         haproxy("http-reuse never", series{Method: "GET"}),
+		"retry on the same server": haproxy("retry-on 503 empty-response\nserver t 127.0.0.1:9002", exchange{Method: "GET", Answers: []string{"503", "close"}}),
+		"retry in rounds":          haproxy("retry-on 503\noption redispatch\nserver t 127.0.0.1:9002", exchange{Method: "GET", Answers: []string{"503", "503", "503"}}),
+		"many retries":             {"nginx", nginxWith(servers+"server 127.0.0.1:9002 backup;\n", "proxy_next_upstream http_404;"), outage{"GET", []string{"404", "", ""}}},
+		"path of proxy_pass":       nginx("", "location = / { proxy_pass http://app/$scheme?a; proxy_set_header X-A $uri$args; }", withHeaders("")),
+		"password before deny": {
+			"haproxy", "userlist staff\nuser ann insecure-password secret\n" + haproxyWith("http-request auth unless { http_auth(staff) }\nhttp-request deny\n"),
+			withHeaders("", "Authorization: "+logins["Authorization"]["ann"]),
+		},
+
 		"default check":      check("option httpchk /health"),
 		"HEAD check":         check("option httpchk HEAD /health"),
 		"check with headers": check("option httpchk\nhttp-check send meth POST uri /health ver HTTP/1.1 hdr Host a hdr Accept text/plain"),

@@ -1,6 +1,7 @@
 package convert
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -50,9 +51,9 @@ var known = []difference{
 		},
 	},
 	{
-		"a request ends with its client", "HAProxy lets the server finish, unless it has option abortonclose.",
-		"server's end", func(tr trial, _, drover report) bool {
-			return tr.program == "haproxy" && drover["server's end"] == "dropped"
+		"a request ends with its client", "HAProxy lets the server finish, and may repeat the request, unless it has option abortonclose.",
+		"server's end, servers", func(tr trial, peer, drover report) bool {
+			return tr.program == "haproxy" && drover["server's end"] == "dropped" && strings.HasPrefix(peer["servers"], drover["servers"])
 		},
 	},
 	{
@@ -61,6 +62,27 @@ var known = []difference{
 			e, _ := tr.play.(exchange)
 			return strings.Contains(tr.text, "http-buffer-request") && (e.Client == slowSender && drover["a server is held"] == "false" ||
 				e.Client == quitter && drover["servers"] == "")
+		},
+	},
+	{
+		"a buffered body has a length", "With option http-buffer-request, HAProxy passes chunks on.",
+		"framing", func(tr trial, peer, _ report) bool {
+			return strings.Contains(tr.text, "http-buffer-request") && peer["framing"] == "[chunked] -1"
+		},
+	},
+	{
+		"two lengths are malformed", "nginx 1.22 believes the last. Later versions refuse the response too, because its end is unclear.",
+		"response, servers", func(tr trial, _, _ report) bool {
+			e, _ := tr.play.(exchange)
+			return tr.program == "nginx" && slices.Contains(e.Answers, "two lengths")
+		},
+	},
+	{
+		"one failed connect is enough", "Without retries, nginx fails max_fails requests before it avoids the server.",
+		"response own", func(tr trial, peer, drover report) bool {
+			o, ok := tr.play.(outage)
+			failed := func(r report) string { return r["response own 502"] + r["response own 504"] } // "many" sorts last
+			return ok && tr.program == "nginx" && (o.Faults[0] == "refusing" || o.Faults[0] == "unreachable") && failed(drover) < failed(peer)
 		},
 	},
 	{
@@ -101,6 +123,10 @@ func excuseRequest(file, request, peer, drover string) string {
 	switch has := strings.Contains; {
 	case strings.ReplaceAll(drover, "%78", "x") == strings.ReplaceAll(peer, "%78", "x"):
 		return "escapes stay" // nginx decodes a needless escape when it changes a path
+	case scriptSource.MatchString(peer) && !scriptSource.MatchString(drover):
+		return "no script's source is sent"
+	case has(file, " /index.php$uri;") && has(request, "x%3Fy") && strings.Count(drover, "x?y")+strings.Count(drover, "x%3Fy") > strings.Count(peer, "x%3Fy"):
+		return "a path adds no query" // nginx reads the decoded question mark as the start of one
 	case has(file, "error_page") && has(request, " POST ") && has(peer, "REQUEST_METHOD=GET") && has(drover, "REQUEST_METHOD=GET") && has(drover, "body=0"):
 		return "an error page gets no body" // nginx sends the POST's body with its GET
 	case has(file, "try_files $fastcgi_script_name") && peer == strings.Replace(drover, ".php/more", ".php", 1):
@@ -113,3 +139,5 @@ func excuseRequest(file, request, peer, drover string) string {
 
 	return ""
 }
+
+var scriptSource = regexp.MustCompile(`file [\w/]+\.php`)

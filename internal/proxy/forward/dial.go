@@ -31,6 +31,9 @@ func (x *exchange) key() http1.Key {
 	if a.pool.Reuse != (model.Reuse{}) {
 		key.Reuse = (*http1.Reuse)(&a.pool.Reuse)
 	}
+	if a.pool.Reuse.PerClient {
+		key.Owner = x.peer.id
+	}
 	if key.TLS != nil {
 		key.Name = cmp.Or(key.TLS.ServerName, a.server.Host)
 	}

@@ -35,6 +35,7 @@ type exchange struct {
 	cached  cache.Request
 
 	// The request as the server gets it.
+	forServer    *route.Request // nil unless its path differs from the one that templates see
 	host, target string
 	upgrade      string // the protocols that the client asks for
 	scratch

@@ -33,6 +33,7 @@ type attempt struct {
 	hang     *time.Timer // nil without a hang time
 
 	repeats      int // earlier attempts that reached a server
+	revisited    int // servers of pick.Tried that pickEarlier has taken
 	firstRefusal time.Time
 }
 
@@ -139,6 +140,7 @@ func (x *exchange) endAttempt(err error) {
 
 	x.reportFailure(err)
 	if !a.released {
+		a.released = true
 		a.server.Release(a.outcome)
 	}
 }

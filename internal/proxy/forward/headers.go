@@ -102,7 +102,7 @@ func passesFrom(trusted bool, name string) bool {
 
 // prepare sets the host, the target and the headers that the server gets.
 func (x *exchange) prepare(r *message.Request) {
-	q := &x.request
+	q := cmp.Or(x.forServer, &x.request)
 	x.host = r.Host
 	x.target = x.Request.Target
 	x.fields = x.fields[:0]

@@ -9,6 +9,7 @@ import (
 
 // A peer is what the requests of one client connection share.
 type peer struct {
+	id            uint64 // an Owner for pools that share no connections
 	handler       *Handler
 	listener      string
 	socket        net.Conn // without TLS
@@ -21,6 +22,7 @@ type peer struct {
 // newPeer returns the peer of a connection. It may wait for a PROXY protocol header.
 func newPeer(socket net.Conn) *peer {
 	p := &peer{socket: socket, remote: addrPortOf(socket.RemoteAddr()), local: addrPortOf(socket.LocalAddr())}
+	p.id = lastOwner.Add(1)
 	p.ip = p.remote.Addr().String()
 	return p
 }

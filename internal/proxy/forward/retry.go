@@ -117,7 +117,7 @@ func (x *exchange) retryConnect() {
 	x.pickAnother()
 }
 
-// repeat picks another server for a request that has already reached a server, if the pool's Retries
+// repeat picks the next server for a request that has already reached a server, if the pool's Retries
 // and the budget allow it. It reports whether it has picked a server.
 func (x *exchange) repeat(budget func() bool) bool {
 	a := &x.attempt
@@ -126,12 +126,39 @@ func (x *exchange) repeat(budget func() bool) bool {
 	}
 
 	// The budget comes last, because the call spends from it.
-	if !budget() {
+	if !a.pool.NoRetryBudget && !budget() {
 		return false
 	}
 
 	a.repeats++
+
+	switch a.pool.RetryServer {
+	case model.SameServer:
+		return a.pickAgain(a.server) || x.pickAnother()
+	case model.AnyServer:
+		return x.pickAnother() || a.pickEarlier()
+	}
+
 	return x.pickAnother()
+}
+
+// pickEarlier takes the servers that the request has tried in their order. It reports whether one has a slot.
+func (a *attempt) pickEarlier() bool {
+	for _, s := range a.pick.Tried[a.revisited:] {
+		a.revisited++
+		if a.pickAgain(s) {
+			return true
+		}
+	}
+
+	return false
+}
+
+func (a *attempt) pickAgain(s *upstream.Server) bool {
+	if s.PickAgain(s == a.server && !a.released) {
+		a.next = s
+	}
+	return a.next != nil
 }
 
 // pickAnother reports whether the pool has another server for the request, and takes a slot there.

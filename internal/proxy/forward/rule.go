@@ -43,7 +43,8 @@ func (x *exchange) run(match *route.Match) {
 		return
 	}
 
-	if !match.Rewrite(&x.request) {
+	x.forServer = nil
+	if !x.actions.RewriteForServer && !match.Rewrite(&x.request) {
 		x.refuse(http.StatusBadRequest)
 		return
 	}
@@ -139,11 +140,19 @@ func (x *exchange) runAction(match *route.Match) {
 		x.serveFile(match)
 	case a.Pool == "":
 		x.refuse(http.StatusNotFound)
+	case a.RewriteForServer && !x.rewriteForServer(*match):
+		x.refuse(http.StatusBadRequest)
 	default:
 		if x.findScript(match) {
 			x.usePool(a.Pool)
 		}
 	}
+}
+
+// rewriteForServer applies the rule's rewrite to a copy of the request. It reports whether the new path is valid.
+func (x *exchange) rewriteForServer(match route.Match) bool {
+	x.forServer = new(x.request)
+	return match.Rewrite(x.forServer)
 }
 
 // usePool answers from a pool, through the cache if possible.

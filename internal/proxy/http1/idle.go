@@ -47,7 +47,8 @@ type Reuse struct {
 	Off         bool
 	IdleTimeout time.Duration
 	MaxIdle     int
-	MaxRequests int // on one connection
+	MaxRequests int  // on one connection
+	PerClient   bool // the Key has an Owner
 }
 
 // idleTime returns how long a connection may be idle.

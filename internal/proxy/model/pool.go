@@ -35,10 +35,12 @@ type Pool struct {
 	Queue          int   // requests that may wait while all servers are at MaxConn
 	QueueTimeout   time.Duration
 
-	RetryWhen    []Failure // after which a request goes to another server; none means all but FailedMalformed
-	RetryMethods Methods   // that may be repeated although a server has got them; empty means GET and HEAD
-	Passive      *Passive  // nil for no passive health
-	Reuse        Reuse
+	RetryWhen     []Failure   // after which a request goes to another server; none means all but FailedMalformed
+	RetryMethods  Methods     // that may be repeated although a server has got them; empty means GET and HEAD
+	RetryServer   RetryServer // empty means only servers that the request has not tried
+	NoRetryBudget bool
+	Passive       *Passive // nil for no passive health
+	Reuse         Reuse
 
 	CloseWhenDown bool // a server's tunnels and TCP connections end when its checks fail
 }
@@ -53,6 +55,15 @@ const (
 	FailedTimeout   Failure = "timeout"
 	FailedMalformed Failure = "malformed"
 	NoFailure       Failure = "never" // stands alone in RetryWhen, so that only RetryOn moves a request on
+)
+
+// A RetryServer says where a request may go that a server has got, and has failed.
+type RetryServer string
+
+// The choices.
+const (
+	SameServer RetryServer = "same"
+	AnyServer  RetryServer = "any" // first those that the request has not tried
 )
 
 // Methods are a class of request methods.
@@ -76,8 +87,9 @@ type Passive struct {
 type Reuse struct {
 	Off         bool
 	IdleTimeout time.Duration
-	MaxIdle     int // connections to one server
-	MaxRequests int // on one connection
+	MaxIdle     int  // connections to one server
+	MaxRequests int  // on one connection
+	PerClient   bool // a connection serves only one connection of a client
 }
 
 // A Discover is the discover block of a pool.

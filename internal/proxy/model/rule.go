@@ -88,7 +88,8 @@ type Actions struct {
 	TryFiles *TryFiles // runs before the above; a rule that sets one of them does not inherit it
 	FastCGI  *FastCGI  // for a Pool that speaks FastCGI; nil means the defaults
 	// Rewrite is the path and query that the server, TryFiles or Files gets. The rules are not looked up again.
-	Rewrite Template
+	Rewrite          Template
+	RewriteForServer bool // only an HTTP server gets the Rewrite, and no variable changes
 	// AccelRedirect keeps a server's AccelHeaders from the client, and acts on all but those in AccelIgnore.
 	AccelRedirect *bool
 	AccelIgnore   []string

@@ -24,6 +24,12 @@ var failureRows = keyword.Table[pool]{
 		"A body above 64 KiB that is not buffered is never repeated", retryMethods, func(p *pool) *model.Methods {
 		return &p.RetryMethods
 	}),
+	keyword.Of("retry_server", "same|any", "Repeats a request on the server that has failed it: always, or once it has tried all. "+
+		"A failed connect still moves on. Default: never", retryServer, func(p *pool) *model.RetryServer {
+		return &p.RetryServer
+	}),
+	keyword.Of("retry_budget", "[on|off]", "Keeps retries within [a share of the requests](../limits.md#the-proxy). Default: on",
+		switchedOff, func(p *pool) *bool { return &p.NoRetryBudget }),
 	keyword.OptionalBlock("passive_check", "[{ ... }]", "Takes a server out when its requests break off, time out or get a malformed answer, whatever its checks say. "+
 		"It returns after a trial request, slowly. Half of the servers always stay", passiveTable,
 		func(p *pool, l *line) (*model.Passive, error) {
@@ -93,6 +99,19 @@ func retryMethods(l *line) (model.Methods, error) {
 	return oneOf(word, model.Idempotent, model.AllMethods)
 }
 
+func retryServer(l *line) (model.RetryServer, error) {
+	word, err := l.Text()
+	if err != nil {
+		return "", err
+	}
+	return oneOf(word, model.SameServer, model.AnyServer)
+}
+
+func switchedOff(l *line) (bool, error) {
+	on, err := l.Switch()
+	return !on, err
+}
+
 func outTime(l *line) (time.Duration, error) {
 	d, err := timeout(l)
 	if err == nil && d > 24*time.Hour {
@@ -106,6 +125,8 @@ func (p *printer) failures(pool, byDefault *model.Pool) {
 	p.list("retry_on", texts(pool.RetryOn)...)
 	p.list("retry_when", texts(pool.RetryWhen)...)
 	p.list("retry_methods", string(pool.RetryMethods))
+	p.list("retry_server", string(pool.RetryServer))
+	p.lineIf(pool.NoRetryBudget, "retry_budget", "off")
 
 	c := pool.Passive
 	d := NewPassive()

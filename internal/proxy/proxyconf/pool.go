@@ -85,6 +85,8 @@ func (p *pool) finish() error {
 		return errors.New("hash_on needs lb_algo hash")
 	case p.Protocol == model.HTTP2 && p.Reuse.MaxRequests > 0:
 		return errors.New("max_requests does not work with protocol http2")
+	case p.Protocol == model.HTTP2 && p.Reuse.PerClient:
+		return errors.New("per_client does not work with protocol http2")
 	case p.TLS != nil && p.TLS.Name == "" && !p.TLS.Insecure && p.hasSocket():
 		return errors.New("expected a name in tls { ... }: a Unix socket has none to verify")
 	case p.HashOn.On == "":

@@ -20,13 +20,13 @@ var rerouteRows = keyword.Table[block]{
 		}
 		return b.claimAnswer(l)
 	}},
-	{Name: "rewrite", Values: "TEMPLATE", Help: "Replaces the path and query that this block's pool or files get. End it with `{query_suffix}` to keep the query", Read: func(b *block, l *line) error {
-		word, err := l.Text()
-		if err == nil {
-			b.Actions.Rewrite, err = pathTemplate(word)
-		}
-		return err
-	}},
+	{
+		Name:   "rewrite",
+		Values: "TEMPLATE [for_server]",
+		Read:   readRewrite,
+		Help: "Replaces the path and query that this block's pool or files get. End it with `{query_suffix}` to keep the query. " +
+			"With `for_server`, only an HTTP server gets them, and variables such as `{path}` keep their values",
+	},
 	{
 		Name:   "try_files",
 		Values: "TEMPLATE... [in FOLDER] [else STATUS|TARGET]",
@@ -37,6 +37,19 @@ var rerouteRows = keyword.Table[block]{
 	keyword.Of("accel_redirect", "[on|off]", "Lets a server steer the proxy with [X-Accel headers](#x-accel-headers), as it would steer nginx. Default: off", optionalSwitch,
 		func(b *block) **bool { return &b.Actions.AccelRedirect }),
 	{Name: "accel_ignore", Values: "HEADER...", Help: "X-Accel headers that `accel_redirect` only removes", Read: readAccelIgnore},
+}
+
+func readRewrite(b *block, l *line) (err error) {
+	words, forServer := cutLastWord(l.Statement().Values(), "for_server")
+	if !forServer || len(words) != 1 {
+		if _, err := l.Text(); err != nil {
+			return err
+		}
+	}
+
+	b.Actions.RewriteForServer = forServer
+	b.Actions.Rewrite, err = pathTemplate(l.Statement().Values()[0])
+	return err
 }
 
 func readAccelIgnore(b *block, l *line) error {
@@ -127,7 +140,7 @@ func readTryFiles(b *block, l *line) (err error) {
 }
 
 func (p *printer) reroutes(a *model.Actions) {
-	p.list("rewrite", string(a.Rewrite))
+	p.lineIf(a.Rewrite != "", "rewrite", appendIf([]string{string(a.Rewrite)}, a.RewriteForServer, "for_server")...)
 
 	if t := a.TryFiles; t != nil {
 		words := appendIf(texts(t.Names), t.Root != "", "in", t.Root)

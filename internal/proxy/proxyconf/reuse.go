@@ -27,6 +27,9 @@ var reuseTable = strict(keyword.Table[model.Reuse]{
 	}),
 	keyword.Number("max_requests", "NUMBER", "How many requests one carries; not for http2. Default: no limit", 1, math.MaxInt32,
 		func(r *model.Reuse) *int { return &r.MaxRequests }),
+	keyword.Switch("per_client", "Only the requests of one client's connection share one; not for http2", func(r *model.Reuse) *bool {
+		return &r.PerClient
+	}),
 })
 
 func (p *printer) reuse(r model.Reuse) {
@@ -39,5 +42,6 @@ func (p *printer) reuse(r model.Reuse) {
 		p.duration("idle_timeout", r.IdleTimeout, 0)
 		p.number("max_idle", r.MaxIdle, 0)
 		p.number("max_requests", r.MaxRequests, 0)
+		p.lineIf(r.PerClient, "per_client")
 	})
 }

@@ -61,8 +61,9 @@ func Merge(site, rule model.Actions) model.Actions {
 		a.TryFiles = cmp.Or(rule.TryFiles, site.TryFiles)
 	}
 
-	if rule.Redirect == nil && rule.Answer == nil && rule.Reroute == nil {
-		a.Rewrite = cmp.Or(rule.Rewrite, site.Rewrite)
+	if rule.Rewrite == "" && rule.Redirect == nil && rule.Answer == nil && rule.Reroute == nil {
+		a.Rewrite = site.Rewrite
+		a.RewriteForServer = site.RewriteForServer
 	}
 
 	a.AccelRedirect = cmp.Or(rule.AccelRedirect, site.AccelRedirect)

@@ -77,6 +77,21 @@ func (p *Pool) Pick(ctx context.Context, r Request) (*Server, error) {
 	return p.wait(ctx, r)
 }
 
+// PickAgain counts one more attempt of a request that has tried the server, unless that is down or full. If the request
+// still has a slot there, that slot is as good as free. After true, the caller must release the server.
+func (s *Server) PickAgain(hasSlot bool) bool {
+	s.pool.mu.Lock()
+	defer s.pool.mu.Unlock()
+
+	if s.share == 0 || s.avoided(time.Now()) || s.full() && !hasSlot {
+		return false
+	}
+
+	s.active++
+	s.requests++
+	return true
+}
+
 // take chooses a server and counts the request. It returns ErrFull if waiting may help.
 func (p *Pool) take(r *Request, now time.Time) (*Server, error) {
 	s, err := p.choose(r, now)

@@ -20,8 +20,9 @@ var needless = map[string]string{
 	"At Warnings Access ACME Peers Buffers CacheSize":                         "they are about Drover's own process and file",
 	"Maps FastCGI Queue HashOn Certificates Networks Name Zone Found Leaving": "they count only with another field",
 	"Default.Redirect Default.Answer Default.Files":                           "the site has a pool, and a rule has these in its turn",
-	"ClientZone AccelIgnore":                                                  "they count only with a keyword that the export reports",
-	"Checks":                                                                  "they are the director's, and no part of the model",
+	"NoRetryBudget": "HAProxy has no budget",
+	"ClientZone AccelIgnore RewriteForServer": "they count only with a keyword that the export reports",
+	"Checks": "they are the director's, and no part of the model",
 }
 
 // samplesOf has a value for the types whose zero value or inside says nothing.
@@ -29,8 +30,9 @@ var samplesOf = map[string]any{
 	"[]netip.Prefix": []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24")}, "*bool": new(true), "model.Scheduler": model.First,
 	"model.Protocol": model.FCGI, "model.Methods": model.AllMethods, "model.Property": model.Method, "model.HeaderOp": model.Remove,
 	"[]model.Failure": []model.Failure{model.NoFailure}, "*model.Limit": &model.Limit{Requests: 1, Per: 1e9},
-	"*model.Answer":   &model.Answer{Status: 200, Text: "{method}"},
-	"*model.Discover": &model.Discover{Settings: &discoverconf.Discover{}},
+	"*model.Answer":     &model.Answer{Status: 200, Text: "{method}"},
+	"model.RetryServer": model.SameServer,
+	"*model.Discover":   &model.Discover{Settings: &discoverconf.Discover{}},
 }
 
 // TestEveryFieldIsExportedOrReported sets each field of the model in turn.

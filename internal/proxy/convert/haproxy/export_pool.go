@@ -48,6 +48,12 @@ func (e *exporter) backend(p *model.Pool) {
 	if p.Reuse.Off {
 		e.line("option http-server-close")
 	}
+	if p.Reuse.PerClient {
+		e.line("http-reuse never")
+	}
+	if p.RetryServer == model.SameServer {
+		e.line("no option redispatch")
+	}
 	if p.Discover != nil {
 		e.lacks(p.Discover.Settings.At, "discover", "add the servers with server-template, or by HAProxy's API")
 	}

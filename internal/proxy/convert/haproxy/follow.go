@@ -91,6 +91,11 @@ func (s scope) take(st step, rest []step, r trail) {
 	switch g := &r.Guards; {
 	case err != nil:
 		s.forbid(st.line, r, err.Error())
+	case st.deny && g.BasicAuth != nil:
+		// HAProxy has asked for the password first, and the guard deny would come before it.
+		r.Actions = model.Actions{Answer: &model.Answer{Status: 403}}
+		s.keeper = cmp.Or(s.keeper, st.line)
+		s.end(r)
 	case st.deny:
 		r = trail{Rule: convert.Forbidden(r.At, r.When)}
 		s.end(r)

@@ -28,16 +28,13 @@ func (p *proxy) setPool(l *line) (err error) {
 		n, err := number(l.word(1), 0, 1<<30)
 		p.pool.Retries = min(n, 100)
 		if n > 0 && p.last("option+redispatch") == nil {
-			l.Note("Drover tries another server, as with option redispatch")
+			l.Note("after a failed connect, Drover tries another server, as with option redispatch")
 		}
 		return err
 	case "retry-on":
 		return p.setRetries(l)
 	case "http-reuse":
-		p.pool.Reuse.Off = l.word(1) == "never"
-		if p.pool.Reuse.Off {
-			l.Note("Drover uses a connection for one request, not for one client")
-		}
+		p.pool.Reuse.PerClient = l.word(1) == "never"
 	case "cookie":
 		return p.setCookie(l)
 	case "http-check", "tcp-check":
@@ -221,10 +218,24 @@ func (s scope) newPool(use poolUse) model.Pool {
 		pool.RetryWhen = []model.Failure{model.FailedConnect}
 	}
 
-	if pool.Reuse.Off || use.closes && pool.Protocol != model.HTTP2 {
+	repeats := pool.RetryOn != nil ||
+		slices.ContainsFunc(pool.RetryWhen, func(f model.Failure) bool { return f != model.FailedConnect && f != model.NoFailure })
+	if repeats {
+		pool.NoRetryBudget = true
+		pool.RetryServer = model.SameServer
+		if s.options["redispatch"] != nil {
+			pool.RetryServer = model.AnyServer
+		}
+	}
+
+	switch perClient := pool.Reuse.PerClient; {
+	case pool.Protocol == model.HTTP2:
+		pool.Reuse = model.Reuse{Off: perClient}
+	case use.closes:
 		pool.Reuse = model.Reuse{Off: true}
-	} else if pool.Protocol == model.HTTP1 {
+	case pool.Protocol == model.HTTP1:
 		pool.Reuse = first.reuse
+		pool.Reuse.PerClient = perClient
 	}
 
 	return pool

@@ -79,7 +79,7 @@ func (im *importer) limitClients() {
 		connections += p.maxConn
 		limited = limited && p.maxConn > 0
 		if p.http {
-			header = max(header, p.request)
+			header = max(header, cmp.Or(p.request, p.client))
 			idle = max(idle, cmp.Or(p.keepAlive, p.request, p.client))
 		}
 	}

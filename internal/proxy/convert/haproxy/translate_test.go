@@ -93,7 +93,7 @@ func TestTranslations(t *testing.T) {
 		{"connections", tcp + table + "tcp-request connection track-sc1 src\ntcp-request connection reject if { sc1_conn_rate ge 9 }" + s, "limit 8/min"},
 		{"set-src", "http-request set-src hdr(x-forwarded-for) if { src 192.0.2.9 }" + s, "trusted_proxies 192.0.2.9"},
 		{"set-src and a guard", "http-request deny unless { src 192.0.2.9 }\nhttp-request set-src hdr(x-forwarded-for)" + s, "REFUSED|!trusted"},
-		{"cache", "http-request cache-use c\nhttp-response cache-store c" + s + "\ncache c\ntotal-max-size 99", "cache_size 99M| cache\n"},
+		{"cache", "http-request cache-use c\nhttp-response cache-store c" + s + "\ncache c\ntotal-max-size 99", "cache_size 99M|no_store \"{header.Authorization}\""},
 		{"FastCGI", "use-fcgi-app f" + s + "proto fcgi\nfcgi-app f\ndocroot /www\nindex i.php", "protocol fastcgi|fastcgi /www|index i.php"},
 		{"log", "log stdout local0\nlog-format %ci:%ST:%tsc" + s, "{client_ip}:{status}:-"},
 	} {

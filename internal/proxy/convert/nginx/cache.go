@@ -82,7 +82,7 @@ func (sv *server) bypassAfterRewrite(s *scope, a *model.Actions) {
 
 	switch {
 	case i < 0 || a.Cache == nil:
-	case a.Rewrite != "":
+	case a.Rewrite != "" && !a.RewriteForServer:
 		lines[i].Refuse("%s; nothing is cached", staleValue)
 		a.Cache = nil
 	case sv.rewrites:

@@ -211,6 +211,7 @@ func (k poolKey) setRetries(p *model.Pool) {
 		p.RetryOn = nil
 
 	default:
+		p.NoRetryBudget = true
 		p.RetryMethods = model.Idempotent
 		if strings.Contains(k.next, "non_idempotent") {
 			p.RetryMethods = model.AllMethods

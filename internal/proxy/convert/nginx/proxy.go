@@ -202,6 +202,7 @@ func (sv *server) replacePath(path model.Template, s *scope, a *model.Actions) e
 	case a.Rewrite != "" && s.moves(path):
 		return errors.New("after a rewrite with break, expected $uri or a path that does not depend on it")
 	case path != "{original_uri}" || sv.movesPaths || a.Rewrite != "":
+		a.RewriteForServer = a.Rewrite == ""
 		a.Rewrite = asPath(s.need(path))
 	}
 
