@@ -28,7 +28,8 @@ func (x *exchange) lookup() route.Match {
 	return match
 }
 
-// run applies a rule's guards, changes the path as the rule says, and runs its action.
+// run applies a rule's guards, changes the path as the rule says, and runs its action. "The order of a request"
+// in proxyconf/reference.md lists the steps; divert has those that follow the action.
 func (x *exchange) run(match *route.Match) {
 	if match.BadPath {
 		x.refuse(http.StatusBadRequest)

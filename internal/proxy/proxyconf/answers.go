@@ -26,7 +26,7 @@ var answerRows = keyword.Table[block]{
 		Help: "Redirects, by default with 302. A bare origin such as `https://example.com` keeps the path and query, unless `exact` follows. " +
 			"Directly in a site and without a status, it redirects only the requests for another scheme or host, with 301 or 308",
 	},
-	{Name: "status", Values: "STATUS [FILE|text TEXT|template TEMPLATE] [type MEDIA_TYPE]", Help: "Answers with a fixed response. In HTML and XML, the values of variables are escaped", Read: readAnswer},
+	{Name: "status", Values: "STATUS [FILE|text TEXT|template TEMPLATE] [type MEDIA_TYPE]", Help: "Answers with a fixed response. In HTML, XML and JSON, the values of variables are escaped", Read: readAnswer},
 	{Name: "close", Help: "Closes the connection, or the HTTP/2 stream, without a response. The log has the status 444", Read: func(b *block, l *line) error {
 		b.Actions.Answer = &model.Answer{Close: true}
 		return cmp.Or(noValues(l), b.claimAnswer(l))
