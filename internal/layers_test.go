@@ -193,7 +193,7 @@ var layers = []layer{
 	{"director", above},
 
 	{"console/directory", []string{"net/control", "config/keyword"}},
-	{"console", []string{"console/directory", "sys/atomicfile", "net/control", "daemon/status", "daemon/audit", "proxy/traffic", "proxy", "director/api"}},
+	{"console", []string{"console/directory", "sys/rtnl", "sys/atomicfile", "net/control", "daemon/status", "daemon/audit", "proxy/traffic", "proxy", "director/api"}},
 
 	{"load", []string{"text/redact", "sys/sleep"}},
 	{"load/site", []string{"sys/sleep", "datapath/rules", "daemon/status", "load"}},

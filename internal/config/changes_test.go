@@ -2,6 +2,7 @@ package config
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -60,7 +61,7 @@ func TestChanges(t *testing.T) {
 		server("", "notify_down /bin/true"):                                                          {"more cases", "not killed"},
 	} {
 		c := loadLines(t, text)
-		got := c.Changes("0.2.0")
+		got := slices.DeleteFunc(c.Changes("0.2.0"), isAboutConsole)
 		for i := range max(len(got), len(want)) {
 			if len(got) != len(want) || !strings.Contains(got[i].Reason, want[i]) {
 				t.Errorf("%s:\ngot  %v\nwant %q", text, got, want)
@@ -68,8 +69,25 @@ func TestChanges(t *testing.T) {
 			}
 		}
 
-		if got := c.Changes("0.3.0"); (len(got) == 1) != strings.Contains(fmt.Sprint(want), "more cases") {
+		if got := slices.DeleteFunc(c.Changes("0.3.0"), isAboutConsole); (len(got) == 1) != strings.Contains(fmt.Sprint(want), "more cases") {
 			t.Errorf("%s: since 0.3.0: %v", text, got)
+		}
+	}
+}
+
+func isAboutConsole(f syntax.Finding) bool { return strings.Contains(f.Reason, "the console hangs up") }
+
+func TestChangesOfConsole(t *testing.T) {
+	t.Parallel()
+
+	const service = "virtual_server 192.0.2.77 80 { real_server 192.0.2.11 80 { } ; } ; "
+	for text, want := range map[string]bool{
+		service: true,
+		service + routerWith("A", "virtual_ipaddress { 192.0.2.77 ; }"): false,
+		routerWith("A", "virtual_ipaddress_excluded { 192.0.2.9 ; }"):   true,
+	} {
+		if got := loadLines(t, text).Changes("0.4.0"); slices.ContainsFunc(got, isAboutConsole) != want {
+			t.Errorf("%s: got %v", text, got)
 		}
 	}
 }

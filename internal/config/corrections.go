@@ -1,9 +1,11 @@
 package config
 
 import (
+	"net/netip"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config/parse"
+	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
@@ -24,7 +26,32 @@ func (c *Config) corrections() parse.NewEffects {
 			"problems are sent too, and a redirect other than 307 or 308 is a failure")
 	}
 
+	c.addConsoleCorrections(&list)
 	return list
+}
+
+// addConsoleCorrections names the blocks with VIPs that no advert lists. The console used to answer on them.
+func (c *Config) addConsoleCorrections(list *parse.NewEffects) {
+	const effect = "the console hangs up on all VIPs: open it at the director's own address, or start it with --on-vips"
+
+	advertised := map[netip.Addr]bool{}
+	for i := range c.VRRP.Instances {
+		in := &c.VRRP.Instances[i]
+		for _, vip := range in.VIPs {
+			advertised[vip.Prefix.Addr()] = true
+		}
+
+		if len(in.Excluded) > 0 {
+			list.Add("0.5.0", in.At, "virtual_ipaddress_excluded", effect)
+		}
+	}
+
+	isUnadvertised := func(k lvs.ServiceKey) bool { return !advertised[k.Addr.Addr()] }
+	for i := range c.VirtualServers {
+		if v := &c.VirtualServers[i]; slices.ContainsFunc(v.Services, isUnadvertised) {
+			list.Add("0.5.0", v.At, "virtual_server", effect)
+		}
+	}
 }
 
 // moreNotifies is the same text for virtual and real servers, so Changes reports it only once.

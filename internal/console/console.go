@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -29,7 +30,7 @@ type Options struct {
 	Director  string // the director's socket
 	Cert, Key string // PEM files that replace the self-signed certificate once they exist
 	Logins    string // the file that names a directory, once it exists
-	OnVIPs    bool   // also answer on the VIPs of VRRP and BGP
+	OnVIPs    bool   // also answer on the VIPs of VRRP, BGP and the services
 	Log       *slog.Logger
 	// Proxies, unless nil, finds the layer-7 proxies of this machine.
 	Proxies func() []*proxy.Client
@@ -37,13 +38,15 @@ type Options struct {
 
 // A Console is the web server of one director.
 type Console struct {
-	options     Options
-	now         func() time.Time
-	shell       net.Listener
-	director    *http.Transport
-	certificate *certificate
-	connections *connections
-	vips        atomic.Pointer[[]netip.Addr]
+	options       Options
+	now           func() time.Time
+	shell         net.Listener
+	director      *http.Transport
+	certificate   *certificate
+	connections   *connections
+	vips          atomic.Pointer[[]netip.Addr]
+	serviceVIPs   atomic.Pointer[serviceVIPs]
+	vipsExplained sync.Once
 
 	store    *store
 	link     *link

@@ -31,6 +31,7 @@ func (c *Console) Serve(ctx context.Context, l net.Listener) error {
 
 	all.Go(func() error {
 		c.learnVIPs(ctx)
+		c.learnServiceVIPs(ctx)
 		return server.ServeTLS(l, "", "")
 	})
 
@@ -105,12 +106,16 @@ func (c *Console) upkeep(ctx context.Context) {
 	defer c.sessions.save()
 
 	faulty := false
+	services := time.Tick(serviceVIPsInterval)
 	for tick, save := time.Tick(upkeepInterval), time.Tick(activitySaved); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case <-save:
 			c.sessions.save()
+		case <-services:
+			c.learnServiceVIPs(ctx)
+			continue
 		case <-tick:
 		}
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -17,11 +18,15 @@ import (
 // onVIP reports whether a client has connected to a VIP. VIPs face the site's visitors, who should not see a login
 // page.
 func (c *Console) onVIP(conn net.Conn) bool {
-	vips := c.vips.Load()
-	return vips != nil && slices.Contains(*vips, addressOf(conn.LocalAddr().String()).WithZone(""))
+	local := addressOf(conn.LocalAddr().String()).WithZone("")
+	if vips := c.vips.Load(); vips != nil && slices.Contains(*vips, local) {
+		return true
+	}
+
+	return c.serviceVIPs.Load().contains(local)
 }
 
-// learnVIPs fetches the VIPs from the director. If the director does not answer, the previous list stays.
+// learnVIPs fetches the VIPs of VRRP and BGP. If the director does not answer, the previous list stays.
 func (c *Console) learnVIPs(ctx context.Context) {
 	if c.options.OnVIPs {
 		return
@@ -36,6 +41,7 @@ func (c *Console) learnVIPs(ctx context.Context) {
 
 	var vips []netip.Addr
 	for i := range routers {
+		vips = append(vips, routers[i].Excluded...)
 		if !routers[i].IsOwner() {
 			vips = append(vips, routers[i].Addresses...)
 		}
@@ -45,10 +51,21 @@ func (c *Console) learnVIPs(ctx context.Context) {
 		vips = append(vips, routes[i].VIP)
 	}
 
-	if old := c.vips.Swap(&vips); len(vips) > 0 && (old == nil || len(*old) == 0) {
-		c.options.Log.Info("The console does not answer on VIPs: use the director's own address, or start it with --on-vips")
+	c.vips.Store(&vips)
+	if len(vips) > 0 {
+		c.explainVIPs()
 	}
 }
+
+// explainVIPs logs once why the console hangs up.
+func (c *Console) explainVIPs() {
+	c.vipsExplained.Do(func() {
+		c.options.Log.Info("The console does not answer on VIPs: use the director's own address, or start it with --on-vips")
+	})
+}
+
+// errNotInDataPath means that the director has no data path that could supply a list.
+var errNotInDataPath = errors.New("the data path has no such list")
 
 // fetchList gets a list from the director. It is empty if the director is too old to have it.
 func fetchList[T any](ctx context.Context, c *Console, path string) (list []T, err error) {
@@ -66,6 +83,9 @@ func fetchList[T any](ctx context.Context, c *Console, path string) (list []T, e
 
 	if response.StatusCode == http.StatusNotFound {
 		return nil, nil
+	}
+	if response.StatusCode == http.StatusConflict {
+		return nil, errNotInDataPath
 	}
 	if response.StatusCode != http.StatusOK {
 		return nil, fmt.Errorf("HTTP status %d", response.StatusCode)

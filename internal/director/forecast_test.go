@@ -79,7 +79,7 @@ func TestForetell(t *testing.T) {
 		"the same file":     {running: serving(c), want: "the running director has the service s"},
 		"another file":      {running: serving(other)},
 		"no answer":         {running: Running{Err: net.ErrClosed}, want: "can't compare"},
-		"an older release":  {running: Running{Version: "0.3.0"}, want: "unlike in 0.3.0"},
+		"an older release":  {running: Running{Version: "0.4.0"}, want: "unlike in 0.4.0"},
 	} {
 		got := ""
 		for _, f := range Foretell(t.Context(), c, row.running, row.run).Findings {

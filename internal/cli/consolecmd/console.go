@@ -51,7 +51,7 @@ and picks up new files without a restart.`,
 
 	flags := cmd.Flags()
 	flags.StringVar(&listen, "listen", ":8443", "`ADDRESS:PORT` for browsers")
-	flags.BoolVar(&o.OnVIPs, "on-vips", false, "also answer on the VIPs of VRRP and BGP")
+	flags.BoolVar(&o.OnVIPs, "on-vips", false, "also answer on the VIPs of VRRP, BGP and the services")
 	flags.StringVar(&o.Cert, "cert", "/etc/drover/console.crt", "PEM `FILE` with your certificate and its chain")
 	flags.StringVar(&o.Key, "key", "/etc/drover/console.key", "PEM `FILE` with its private key")
 	flags.StringVar(&o.Logins, "logins", "/etc/drover/logins.conf", "`FILE` that sets up logins by LDAP and Kerberos")

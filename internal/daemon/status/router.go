@@ -40,6 +40,8 @@ type RouterStatus struct {
 	Handover   *StandStatus      `json:"stands_back,omitempty"`
 	LastAdvert *RivalStatus      `json:"last_advert,omitempty"`
 	Counters   map[string]uint64 `json:"counters"`
+	// Excluded lists the VIPs of virtual_ipaddress_excluded. They move like the others, but the adverts leave them out.
+	Excluded []netip.Addr `json:"excluded_addresses,omitempty"`
 	// FailingScripts lists the tracked scripts that fail, and only lower the priority.
 	FailingScripts []FailingScript `json:"failing_scripts,omitempty"`
 }

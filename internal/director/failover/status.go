@@ -1,6 +1,7 @@
 package failover
 
 import (
+	"net/netip"
 	"slices"
 	"strings"
 
@@ -10,9 +11,12 @@ import (
 
 // Status returns the VRRP section of the status snapshot.
 func (m *Manager) Status() any {
+	excluded := m.excludedVIPs()
+
 	var all []status.RouterStatus
 	for _, s := range m.vipState.withAlarms(m.runner.Status()) {
 		router := routerStatus(&s)
+		router.Excluded = excluded[s.Name]
 		router.FailingScripts = m.trackers.failingScripts(s.Name)
 		all = append(all, router)
 	}
@@ -26,6 +30,22 @@ func (m *Manager) Status() any {
 		s.LeftOut = slices.Concat(s.LeftOut, unread) // the pools have already added their entries
 		s.Unsynced = len(all) > 0 && len(s.VirtualServers) > 0 && s.Sync == nil
 	})
+}
+
+// excludedVIPs returns the addresses of virtual_ipaddress_excluded, by instance.
+func (m *Manager) excludedVIPs() map[string][]netip.Addr {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+
+	excluded := map[string][]netip.Addr{}
+	for i := range m.instances {
+		in := &m.instances[i]
+		for _, vip := range in.Excluded {
+			excluded[in.Name] = append(excluded[in.Name], vip.Prefix.Addr())
+		}
+	}
+
+	return excluded
 }
 
 func routerStatus(r *vrrp.Status) status.RouterStatus {
