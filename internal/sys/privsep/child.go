@@ -6,12 +6,13 @@ import (
 	"math"
 	"os"
 	"os/signal"
+	"strconv"
 	"sync"
 
 	"golang.org/x/sys/unix"
 )
 
-// childFlag is a child's only argument. Its first word is its name.
+// childFlag stands between a child's name and the descriptor of its channel.
 const childFlag = "--privsep"
 
 // A Child is a Worker or a Helper.
@@ -23,7 +24,7 @@ type Child interface {
 // Main serves the parent and exits, if this process is one of the children. Otherwise it returns.
 func Main(children ...Child) {
 	for _, child := range children {
-		if len(os.Args) != 2 || os.Args[0] != child.name() || os.Args[1] != childFlag {
+		if len(os.Args) != 3 || os.Args[0] != child.name() || os.Args[1] != childFlag {
 			continue
 		}
 
@@ -31,7 +32,7 @@ func Main(children ...Child) {
 		signal.Notify(make(chan os.Signal, 1), unix.SIGINT, unix.SIGTERM, unix.SIGHUP)
 		_ = os.WriteFile("/proc/self/comm", []byte(child.name()), 0) // or ps shows "exe"
 
-		c, err := newChannel(os.NewFile(3, "parent"))
+		c, err := channelAt(os.Args[2])
 		if err != nil {
 			fmt.Fprintf(os.Stderr, "%s: %v\n", child.name(), err)
 			os.Exit(1)
@@ -46,6 +47,15 @@ func Main(children ...Child) {
 
 		os.Exit(0)
 	}
+}
+
+// channelAt returns the channel to the parent, whose descriptor has this number.
+func channelAt(number string) (*channel, error) {
+	fd, err := strconv.ParseUint(number, 10, 31)
+	if err != nil {
+		return nil, err
+	}
+	return newChannel(os.NewFile(uintptr(fd), "parent"))
 }
 
 // serve answers calls until the parent ends. Then it cancels the running calls, and waits for them.

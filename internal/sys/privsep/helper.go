@@ -2,6 +2,7 @@ package privsep
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/exec"
 )
@@ -13,11 +14,19 @@ type Helper[S any] struct {
 	SetUp func(S, Handlers)
 }
 
-// Start starts a helper, which ends with this process. It shares our environment, folder and standard streams.
+// Start starts a helper, which ends with this process. It shares our environment, folder, standard streams and
+// inherited descriptors, so a path such as /dev/fd/3 means the same to both.
 func (h Helper[S]) Start(settings S) (*Process, error) {
+	inherited, err := copyInherited()
+	if err != nil {
+		return nil, fmt.Errorf("start %s: %w", h.Name, err)
+	}
+	defer closeAll(inherited)
+
 	return start(context.Background(), h.Name, &settings, func(cmd *exec.Cmd) {
 		cmd.Stdin = os.Stdin
 		cmd.Stdout = os.Stdout
+		cmd.ExtraFiles = inherited
 	})
 }
 

@@ -18,7 +18,7 @@ type Rights int
 
 // The rights.
 const (
-	Read    Rights = 1 << iota // open a regular file
+	Read    Rights = 1 << iota // open a regular file, or an inherited pipe
 	Append                     // create a log, and append to it
 	Write                      // create, lock, replace or rename a private file
 	Mkdir                      // create a private folder
@@ -59,7 +59,11 @@ const (
 // HandleFiles adds the calls that a parent makes after UseFilesOf.
 func (p Policy) HandleFiles(h Handlers) {
 	openToRead.Handle(h, func(_ context.Context, path string) (*os.File, error) {
-		return regular(p.open(path, Read, readFlags, 0))
+		f, err := p.open(path, Read, readFlags, 0)
+		if _, ok := descriptorOf(path); ok { // A shell's <(...) is a pipe.
+			return refuse(f, err, fs.ModeType&^fs.ModeNamedPipe)
+		}
+		return regular(f, err)
 	})
 	openToWrite.Handle(h, func(_ context.Context, path string) (*os.File, error) {
 		if p.Rights(path)&Append != 0 {
@@ -93,6 +97,10 @@ func (p Policy) open(path string, needs Rights, flags int, mode fs.FileMode) (*o
 	if p.Rights(path)&needs == 0 {
 		return nil, ErrNotNamed
 	}
+	if fd, ok := descriptorOf(path); ok && !isInherited(fd) {
+		return nil, errNotInherited
+	}
+
 	return p.Open(path, flags, mode)
 }
 

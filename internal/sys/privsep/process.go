@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"strconv"
 	"sync"
 	"time"
 
@@ -49,8 +50,12 @@ func start(ctx context.Context, name string, settings any, adjust func(*exec.Cmd
 	ends := filesOf(pair[:], name)
 
 	// This path leads to our own version, also after an upgrade has replaced the file.
-	cmd := &exec.Cmd{Path: "/proc/self/exe", Args: []string{name, childFlag}, Stderr: os.Stderr, ExtraFiles: ends[1:]}
+	cmd := &exec.Cmd{Path: "/proc/self/exe", Stderr: os.Stderr}
 	adjust(cmd)
+
+	channelFD := firstExtra + len(cmd.ExtraFiles)
+	cmd.ExtraFiles = append(cmd.ExtraFiles, ends[1])
+	cmd.Args = []string{name, childFlag, strconv.Itoa(channelFD)}
 
 	p := &Process{name: name, cmd: cmd, exited: make(chan struct{}), pending: map[uint64]chan reply{}}
 	p.channel, err = newChannel(ends[0])
