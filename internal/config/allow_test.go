@@ -75,3 +75,27 @@ func TestAllow(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusNamesWhatMayHoldAllow(t *testing.T) {
+	for line, want := range map[string]string{
+		"include office.conf":     "include is ignored: no file is named office.conf",
+		"include gone/*.conf":     "create the folder of gone/*.conf",
+		"includem *.allow":        "includem is ignored",
+		"include /":               "is a folder",
+		"include ${DIR}/a.conf":   "include is ignored",
+		"$OFFICE":                 "$OFFICE is an undefined variable in virtual_server",
+		"${OFFICE} 192.0.2.0/24":  "${OFFICE} is an undefined variable",
+		"include *.may-be-absent": "[]",
+	} {
+		file := filepath.Join(t.TempDir(), "keepalived.conf")
+		text := "virtual_server 192.0.2.1 80 {\n" + line + "\nreal_server 192.0.2.11 {\n}\n}\n"
+		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+
+		c, _, err := Load(file, Options{})
+		must.NoError(t, err)
+
+		if got := fmt.Sprint(c.LeftOut); !strings.Contains(got, want) || len(c.VirtualServers) != 1 {
+			t.Errorf("%s: left out %s, want %q", line, got, want)
+		}
+	}
+}

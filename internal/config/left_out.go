@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/parse"
 	"github.com/drover-lvs/drover/internal/config/syntax"
@@ -103,10 +104,27 @@ func (b *Builder) ignoreCheck(at syntax.Position, keyword string) {
 var vitalKeywords = []string{"vrrp_instance", "virtual_ipaddress", "virtual_server", "real_server"}
 
 // ignoreUnknown records an unknown keyword as left out if it is a vital block or a track block,
-// misspelt or in the wrong place.
+// misspelt or in the wrong place. So it does with an undefined variable, which may stand for allow lines.
 func (b *Builder) ignoreUnknown(s *syntax.Statement, where, suggestion string) {
+	if strings.HasPrefix(s.Keyword(), "$") {
+		name, _, _ := strings.Cut(s.Keyword(), "=") // A wrong definition may hold a password.
+		b.Ignore(s.At, name, "is an undefined variable%s", where)
+		return
+	}
+
 	meant := cmp.Or(suggestion, s.Keyword())
 	if slices.Contains(vitalKeywords, meant) || vrrpconf.IsTrackKeyword(meant) || vrrpconf.IsTrackKeyword(s.Keyword()) {
 		b.Ignore(s.At, s.Keyword(), "is an unknown keyword%s", where)
+	}
+}
+
+// ignoreFailedIncludes records each include that could not be read as left out. The director starts without the file,
+// as keepalived does, but it may have held servers or allow lines.
+func (b *Builder) ignoreFailedIncludes(findings []syntax.Finding) {
+	for _, f := range findings {
+		failed := f.Missing || f.Severity == syntax.Error
+		if failed && strings.HasPrefix(f.Keyword, "include") {
+			b.Ignore(f.At, f.Keyword, "is ignored: %s", f.Reason)
+		}
 	}
 }

@@ -46,6 +46,7 @@ func Load(file string, o Options) (*Config, []syntax.Finding, error) {
 	}
 
 	b.Findings = findings
+	b.ignoreFailedIncludes(findings)
 	b.OnUnknown = b.ignoreUnknown
 	b.Config.Global = defaultGlobal()
 	b.Config.written = makeNamesReadable(statements)
