@@ -40,6 +40,8 @@ func IsNetmask(p netip.Prefix) bool {
 // "192.0.2.0/24 !192.0.2.9". BIND and pf read it so, but here the ! begins a comment.
 func (s *Statement) Exceptions(networks []netip.Prefix) (excepted []netip.Prefix) {
 	comment, _, _ := strings.Cut(s.Comment, "#")
+	comment = spellAsNetworks(comment, networks)
+
 	for word := range strings.FieldsFuncSeq(comment, func(c rune) bool { return unicode.IsSpace(c) || strings.ContainsRune(`!,;-"'{}()`, c) }) {
 		p, err := netip.ParsePrefix(word)
 		if err != nil {
@@ -62,6 +64,9 @@ func (s *Statement) Exceptions(networks []netip.Prefix) (excepted []netip.Prefix
 // negatedAddress matches a comment such as "!192.0.2.*", whatever network it means.
 var negatedAddress = lazy.Compile(`^![^ \t#\pL]*(\d+\.\d|[[:xdigit:]]{4}:)`)
 
+// NegatesAddress reports whether the line's comment looks like an exception, even one that Exceptions can't read.
+func (s *Statement) NegatesAddress() bool { return negatedAddress.MatchString(s.Comment) }
+
 // Networks returns the valid networks among the values, and an error for the first other one. A
 // line that seems to make an exception has none.
 func (s *Statement) Networks() (networks []netip.Prefix, err error) {
@@ -77,7 +82,7 @@ func (s *Statement) Networks() (networks []netip.Prefix, err error) {
 		}
 	}
 
-	if len(s.Exceptions(networks)) > 0 || negatedAddress.MatchString(s.Comment) {
+	if len(s.Exceptions(networks)) > 0 || s.NegatesAddress() {
 		return nil, errors.New("! makes no exception: list only the networks to allow, or begin the comment with #")
 	}
 

@@ -17,7 +17,12 @@ func stricterReading(l *line, list []netip.Prefix, denies bool) []netip.Prefix {
 
 	warnOfHostBits(l)
 
-	for _, p := range l.Statement().Exceptions(list) {
+	exceptions := l.Statement().Exceptions(list)
+	if len(exceptions) == 0 && l.Statement().NegatesAddress() {
+		l.Warn("! begins a comment, and makes no exception here: list only the others, or begin the comment with #")
+	}
+
+	for _, p := range exceptions {
 		if denies {
 			l.Warn("%v is denied too: ! begins a comment", p)
 			continue
