@@ -26,6 +26,13 @@ func (r *Run) notes() (notes []survey.Finding) {
 		})
 	}
 
+	for _, place := range r.Site.Conditional {
+		notes = append(notes, survey.Finding{
+			Check: "site",
+			Text:  place + ": @ID skips this line unless it fits the machine on which you run deploy. If the line is for the site, remove the @ID.",
+		})
+	}
+
 	if text := r.storeNote(); text != "" {
 		notes = append(notes, survey.Finding{Check: "backups", Text: text})
 	}

@@ -35,6 +35,7 @@ func TestNotes(t *testing.T) {
 		"another store, append-only": {moveStore(new(30)), ""},
 		"a store that serves":        {moveStore(new(30), site.Web, site.Database), "rs12 stores the backups"},
 		"append-only is off":         {moveStore(new(0), site.Web, site.Database), ""},
+		"a line with @ID":            {func(r *Run) { r.Site.Conditional = []string{"site.conf:7"} }, "site.conf:7"},
 		"a removal":                  {func(r *Run) { r.leaving = []*contact{{}} }, "drover deploy rotate,drover deploy rotate"},
 	} {
 		r := &Run{}
@@ -45,7 +46,7 @@ func TestNotes(t *testing.T) {
 		row.edit(r)
 
 		text := fmt.Sprint(r.notes(), r.addresses())
-		if got := regexp.MustCompile(`3306|other_ports closed|CDN|\w+ is not append-only|append_only 30d|\w+ stores the backups|drover deploy rotate`).FindAllString(text, -1); strings.Join(got, ",") != row.want {
+		if got := regexp.MustCompile(`site\.conf:7|3306|other_ports closed|CDN|\w+ is not append-only|append_only 30d|\w+ stores the backups|drover deploy rotate`).FindAllString(text, -1); strings.Join(got, ",") != row.want {
 			t.Errorf("%s: got %s", name, text)
 		}
 	}

@@ -2,6 +2,7 @@ package syntax
 
 import (
 	"strings"
+	"unicode/utf8"
 
 	"github.com/drover-lvs/drover/internal/text/input"
 )
@@ -33,4 +34,27 @@ func standsForSyntax(l input.Lookalike, text string) bool {
 		}
 	}
 	return l.Plain() == ""
+}
+
+// warnOfHiddenLine warns of text in a comment that an editor may show as a line of its own.
+func (r *reader) warnOfHiddenLine(comment string) {
+	if !utf8.ValidString(comment) { // In GBK, the same bytes are parts of other characters.
+		return
+	}
+
+	isSeparator := func(c rune) bool { return c == '\u2028' || c == '\u2029' }
+	for shown := range strings.FieldsFuncSeq(comment, isSeparator) {
+		if strings.TrimSpace(decomment(shown)) == "" {
+			continue
+		}
+
+		r.Add(Finding{
+			At:       r.at,
+			Severity: Warning,
+			Reason:   "the text after U+2028 or U+2029 is still part of the comment: use a plain line end",
+			Advice:   true,
+		})
+
+		return
+	}
 }

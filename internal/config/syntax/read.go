@@ -187,6 +187,7 @@ func (r *reader) line(line string) error {
 	code := decomment(line)
 	if code != line {
 		r.comment = line[len(code):]
+		r.warnOfHiddenLine(r.comment)
 	}
 
 	line = strings.TrimSpace(code)

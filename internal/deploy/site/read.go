@@ -20,12 +20,13 @@ var withPaths = []string{"folder", "package", "password_file", "key_file", "aler
 
 // Read parses a site's file. Relative paths in it start at its folder. The error has a line for each mistake.
 func Read(file string) (Site, error) {
-	statements, findings, err := syntax.Read(file, syntax.Options{MaxStatements: maxStatements})
+	var conditions conditionWatcher
+	statements, findings, err := syntax.Read(file, syntax.Options{MaxStatements: maxStatements, Watch: &conditions})
 	if err != nil {
 		return Site{}, err
 	}
 
-	var s Site
+	s := Site{Conditional: conditions.places}
 	var mistakes []error
 	for _, f := range syntax.Shown(append(findings, keywords.Read(&s, statements)...)) {
 		// A line that may be misread must not set up machines. A path may have a curly apostrophe or a long dash.

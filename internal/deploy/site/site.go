@@ -94,6 +94,9 @@ type Site struct {
 
 	// Serial is 0 in a file. It counts up in the records that the machines store, so that the newest is known.
 	Serial int
+
+	// Conditional has FILE:LINE of each line that begins with @ID.
+	Conditional []string `json:"-"`
 }
 
 // A Machine is one "machine" line.

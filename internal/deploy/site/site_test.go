@@ -185,3 +185,22 @@ func TestRecordOfFormat1Opens(t *testing.T) {
 		t.Error("a newer format was accepted")
 	}
 }
+
+func TestConditionalLineIsNamed(t *testing.T) {
+	s, err := read(t, "@rs1 append_only 30d\n"+small)
+	if diff := cmp.Diff([]string{"site.conf:1"}, s.Conditional); diff != "" || err != nil {
+		t.Errorf("%v: %s", err, diff)
+	}
+}
+
+func TestLineInCommentIsRefused(t *testing.T) {
+	for comment, refused := range map[string]bool{
+		"# backups\u2028append_only 30d": true,
+		"! backups\u2029append_only 30d": true,
+		"# backups\u2028# more\u2028":    false,
+	} {
+		if _, err := read(t, small+comment+"\n"); (err != nil) != refused {
+			t.Errorf("%q: got %v", comment, err)
+		}
+	}
+}
