@@ -45,7 +45,7 @@ type users struct {
 type user struct {
 	hash    string
 	matches matcher
-	proven  atomic.Pointer[[sha256.Size]byte] // a quick hash of the last right password
+	proven  proof
 }
 
 // NewList reads nothing yet. warn gets the Problems of each version of the file, once.

@@ -14,6 +14,7 @@ import (
 const (
 	longestPassword = 1024 // bytes; the time of $5$ and $6$ grows with the length
 	longestWait     = 10 * time.Second
+	abandonPenalty  = time.Second // how long a lane stays closed after a guess that was not hashed
 )
 
 // Errors returned by Verify. It also fails if the file can't be read.
@@ -24,23 +25,24 @@ var (
 
 // A Verifier bounds the CPU time that passwords take, and shares it among the clients.
 type Verifier struct {
-	slots chan struct{} // one for each hash that is being computed
+	slots semaphore // one for each hash that is being computed
 	// A client waits in its lane, and only the first of each lane waits for a slot. So a flood
 	// delays others by one hash.
-	lanes [256]chan struct{}
+	lanes [256]semaphore
 	seed  maphash.Seed
 }
 
 // NewVerifier returns a Verifier that uses a quarter of the CPUs, or one.
 func NewVerifier() *Verifier {
-	v := &Verifier{slots: make(chan struct{}, max(1, runtime.GOMAXPROCS(0)/4)), seed: maphash.MakeSeed()}
+	v := &Verifier{slots: make(semaphore, max(1, runtime.GOMAXPROCS(0)/4)), seed: maphash.MakeSeed()}
 	for i := range v.lanes {
-		v.lanes[i] = make(chan struct{}, 1)
+		v.lanes[i] = make(semaphore, 1)
 	}
 	return v
 }
 
-// Verify returns nil if the list has this user and password. A password that was right before doesn't wait.
+// Verify returns nil if the list has this user and password. A client that repeats its right password doesn't wait.
+// Any other takes its turn, or the lack of a quick answer would tell it for free that a guess is wrong.
 func (v *Verifier) Verify(ctx context.Context, l *List, client netip.Addr, name, password string) error {
 	all, err := l.users()
 	if err != nil {
@@ -52,33 +54,58 @@ func (v *Verifier) Verify(ctx context.Context, l *List, client netip.Addr, name,
 
 	u, known := all.find(name)
 	quick := sha256.Sum256(append(append(make([]byte, 0, 256), u.hash...), password...))
-	if u.isProven(quick) && known {
+	if known && u.proven.admits(client, quick) {
 		return nil
 	}
+
+	isProven := func() bool { return u.proven.matches(quick) && known }
+	isRight := func() bool { return u.matches([]byte(password)) && known }
 
 	ctx, cancel := context.WithTimeout(ctx, longestWait)
 	defer cancel()
 
-	for _, turn := range [...]chan struct{}{v.laneOf(client), v.slots} {
-		select {
-		case turn <- struct{}{}:
-			defer func() { <-turn }()
-		case <-ctx.Done():
-			return ErrBusy
-		}
-
-		if u.isProven(quick) && known { // a browser sends several requests at once
-			return nil
-		}
+	lane := v.laneOf(client)
+	if !lane.enter(ctx) {
+		return ErrBusy
 	}
 
-	if !u.matches([]byte(password)) || !known {
+	if isProven() {
+		u.proven.add(client, quick)
+		lane.leave()
+		return nil
+	}
+
+	if !v.slots.enter(ctx) {
+		// The wait has told the client that its guess is wrong, so hanging up must not speed up the next one.
+		time.AfterFunc(abandonPenalty, lane.leave)
+		return ErrBusy
+	}
+	defer lane.leave()
+	defer v.slots.leave()
+
+	// Another client may have proven the password meanwhile.
+	if !isProven() && !isRight() {
 		return ErrWrong
 	}
 
-	u.proven.Store(new(quick))
+	u.proven.add(client, quick)
 	return nil
 }
+
+// A semaphore admits as many callers as its capacity, in the order of their arrival.
+type semaphore chan struct{}
+
+// enter returns false if ctx ends first.
+func (s semaphore) enter(ctx context.Context) bool {
+	select {
+	case s <- struct{}{}:
+		return true
+	case <-ctx.Done():
+		return false
+	}
+}
+
+func (s semaphore) leave() { <-s }
 
 // find returns a user. For an unknown name it returns another, always the same, whose hash takes as
 // long as a real name's.
@@ -91,13 +118,8 @@ func (u *users) find(name string) (found *user, known bool) {
 	return u.all[binary.BigEndian.Uint32(sum[:])%uint32(len(u.all))], false
 }
 
-func (u *user) isProven(quick [sha256.Size]byte) bool {
-	proven := u.proven.Load()
-	return proven != nil && equal(proven[:], quick[:])
-}
-
 // laneOf takes an IPv6 network of 64 bits for one client.
-func (v *Verifier) laneOf(client netip.Addr) chan struct{} {
+func (v *Verifier) laneOf(client netip.Addr) semaphore {
 	address := client.As16()
 	if !client.Is4() {
 		clear(address[8:])

@@ -1,6 +1,7 @@
 package htpasswd
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -231,4 +232,43 @@ func TestFloodDelaysOthersByOneHash(t *testing.T) {
 			t.Errorf("%d of the flood's passwords were hashed within %v", hashed, longestWait)
 		}
 	})
+}
+
+// TestGuessesTakeTurns: a guesser hangs up unless the answer comes at once, and so never waits for a hash.
+func TestGuessesTakeTurns(t *testing.T) {
+	for name, row := range map[string]struct {
+		guesser netip.Addr
+		busy    bool
+	}{
+		"from elsewhere":          {guesser: netip.MustParseAddr("203.0.113.1")},
+		"from the user's address": {guesser: client},
+		"while no slot is free":   {guesser: client, busy: true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			v := NewVerifier()
+			l := NewList(&model.BasicAuth{Users: []model.User{{Name: "ann", Hash: "{PLAIN}99"}}}, nil)
+			slowed(t, l)
+			expect(t, v, l, "ann:99", nil)
+
+			if row.busy {
+				v.slots = nil
+			}
+
+			var guesses sync.WaitGroup
+			for guess := range 100 {
+				ctx, hangUp := context.WithCancel(t.Context())
+				guesses.Go(func() {
+					if v.Verify(ctx, l, row.guesser, "ann", fmt.Sprint(guess)) == nil {
+						t.Errorf("%s: the password was found in less than the time of one hash", name)
+					}
+				})
+
+				time.Sleep(time.Millisecond)
+				hangUp()
+			}
+
+			guesses.Wait()
+			expect(t, v, l, "ann:99", nil)
+		})
+	}
 }
