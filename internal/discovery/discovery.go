@@ -31,6 +31,9 @@ type Listing struct {
 	// Sampled means that the registry sends a part of its list each time, so Servers has the servers of several
 	// answers.
 	Sampled bool
+	// DrainWins means that weight 0 is an operator's order, and counts although another record has the same server. In
+	// other registries, such a record may be left from a dead instance whose address is in use again.
+	DrainWins bool
 	// Removed reports whether an operator has removed a server that is not listed. The guard lets
 	// such a server go. It may be nil.
 	Removed func(Server) bool

@@ -118,6 +118,19 @@ func TestTidy(t *testing.T) {
 	}
 }
 
+func TestDrainWins(t *testing.T) {
+	serving := Server{Address: netip.MustParseAddr("192.0.2.1"), Port: 80}
+	drained := serving
+	drained.HasWeight = true
+
+	for _, records := range [][]Server{{serving, drained}, {drained, serving}} {
+		got := tidy(Listing{Servers: records, DrainWins: true}, 0, nil, time.Time{}).Servers
+		if len(got) != 1 || !got[0].Drained() {
+			t.Errorf("got %+v, want one server with weight 0", got)
+		}
+	}
+}
+
 func TestEventsAreLimited(t *testing.T) {
 	events := changes("web", nil, servers("abcdefghijklmnopqrstuvwxyz"))
 	last := events[len(events)-1].Message

@@ -56,13 +56,21 @@ func tidy(l Listing, port uint16, previous []Server, now time.Time) Listing {
 		if at, twice := index[s.Endpoint()]; !twice {
 			index[s.Endpoint()] = len(servers)
 			servers = append(servers, s)
-		} else if other := &servers[at]; cmp.Or(rankOf(other)-rankOf(&s), cmp.Compare(s.Weight, other.Weight), cmp.Compare(other.By, s.By)) > 0 {
-			*other = s // whatever the order of the records
+		} else if l.prefers(&s, &servers[at]) {
+			servers[at] = s
 		}
 	}
 
 	l.Servers = servers
 	return l
+}
+
+// prefers reports whether the record s counts instead of another of the same server, whatever their order in the list.
+func (l *Listing) prefers(s, other *Server) bool {
+	if l.DrainWins && s.Drained() != other.Drained() {
+		return s.Drained()
+	}
+	return cmp.Or(rankOf(other)-rankOf(s), cmp.Compare(s.Weight, other.Weight), cmp.Compare(other.By, s.By)) > 0
 }
 
 // printable returns a registry's text as one line of limited length, without control characters.

@@ -72,6 +72,7 @@ func parse(data string, isYAML bool) (l discovery.Listing, err error) {
 		return l, errors.New(expected)
 	}
 
+	l.DrainWins = true
 	for i, g := range groups {
 		if g == nil {
 			l.Skipped = append(l.Skipped, fmt.Sprintf("group %d: expected a list of targets, and perhaps labels", i+1))
@@ -124,6 +125,10 @@ func strictJSON(text string) *json.Decoder {
 
 func decodeJSON(text string, groups *[]*group) error {
 	if err := discovery.CheckJSON(text); err != nil {
+		return err
+	}
+
+	if err := checkRepeatedKeys(text); err != nil {
 		return err
 	}
 

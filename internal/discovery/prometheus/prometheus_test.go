@@ -20,6 +20,8 @@ import (
 
 const wrongGroup = "; skipped group 1: expected a list of targets, and perhaps labels"
 
+const repeatedKey = "failed: group 1: expected targets, labels and weight at most once each"
+
 var texts = []struct{ name, text, want string }{
 	{"targets.json", `[{"targets": ["192.0.2.1:80", "[2001:db8::1]:81", "192.0.2.2"], "labels": {"job": "web"}}]`, "192.0.2.1:80 192.0.2.2:0 [2001:db8::1]:81"},
 	{"weights.json", `[{"targets": ["192.0.2.1:80"], "labels": {"weight": "0"}}, {"targets": ["192.0.2.2:80"], "labels": {"weight": 7}}]`, "192.0.2.1:80=0 192.0.2.2:80=7"},
@@ -36,6 +38,10 @@ var texts = []struct{ name, text, want string }{
 	{"a number.json", `[{"targets": [80]}, {"targets": ["192.0.2.2:80"]}]`, "192.0.2.2:80" + wrongGroup},
 	{"one wrong group.yml", "- targets: [192.0.2.1:80]\n  lables: {}\n- targets: [192.0.2.2:80]\n  labels: {weight: 2}\n", "192.0.2.2:80=2" + wrongGroup},
 	{"no list.yml", "- targets: 192.0.2.1:80\n- targets: [192.0.2.2:80]\n", "192.0.2.2:80" + wrongGroup},
+	{"targets twice.json", `[{"targets": ["192.0.2.1:80"], "Targets": ["192.0.2.2:80"]}]`, repeatedKey},
+	{"labels twice.json", `[{"targets": ["192.0.2.1:80"], "labels": {"weight": 0}, "labels": {}}]`, repeatedKey},
+	{"weight twice.json", `[{"targets": ["192.0.2.1:80"], "labels": {"weight": 0, "weight": 1}}]`, repeatedKey},
+	{"another label twice.json", `[{"targets": ["192.0.2.1:80"], "labels": {"job": "a", "job": "b"}}]`, "192.0.2.1:80"},
 	{"two lists.json", "[]\n[]", "failed: line 1: expected nothing after the list"},
 	{"targets.yml", "- targets:\n  - 192.0.2.1:80\n  labels: {weight: 2}\n---\n", "192.0.2.1:80=2"},
 	{"empty label.yml", "- targets: [192.0.2.1:80]\n  labels:\n    weight:\n", "192.0.2.1:80"},
@@ -51,6 +57,8 @@ func TestParse(t *testing.T) {
 		l, err := parse(row.text, strings.HasSuffix(row.name, ".yml"))
 		if err != nil {
 			l = discovery.Failed(err)
+		} else if !l.DrainWins {
+			t.Errorf("%s: a second record would undo weight 0", row.name)
 		}
 		if got := discoverytest.Text(l); got != row.want {
 			t.Errorf("%s: got %q, want %q", row.name, got, row.want)
