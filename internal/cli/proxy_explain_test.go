@@ -30,7 +30,8 @@ func TestProxyExplainAndCheck(t *testing.T) {
 	folder := t.TempDir()
 	for name, text := range map[string]string{
 		"good": explainedSites, "bad": strings.Replace(explainedSites, "allow", "alow", 1),
-		"page": strings.Replace(explainedSites, "pool php\n", "status 503 /nowhere/soon.html\n", 1),
+		"entry": "drover { site * { pool web }\npool web { discover {\nnetwork 192.0.2.0/24 x\nfile /web.json\nreal_server { TCP_CHECK { } }\n} } }",
+		"page":  strings.Replace(explainedSites, "pool php\n", "status 503 /nowhere/soon.html\n", 1),
 	} {
 		if err := os.WriteFile(filepath.Join(folder, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -63,6 +64,8 @@ Actions  pool next
 		{"proxy check ./good", 0, "./good: 1 site, 2 pools; 0 errors, 0 warnings\n"},
 		{"proxy check ./bad", 5, "error: ./bad:11: alow: unknown keyword (did you mean allow?)\n./bad: 1 error, 0 warnings\n"},
 		{"proxy check ./page", 5, "/nowhere/soon.html"},
+		{"proxy check ./entry", 5, "a start leaves it out"},
+		{"config check ./entry", 5, "a start leaves it out"},
 		{"proxy check ./none", 4, "no such file"},
 		{"config check ./good", 0, "0 errors"},
 		{"config check ./bad", 5, "./bad:11: alow: unknown keyword"},

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 	"path/filepath"
 	"time"
@@ -42,6 +43,18 @@ func discoverBlocks(pools []model.Pool) (blocks []*discoverconf.Discover) {
 		}
 	}
 	return blocks
+}
+
+// badEntries returns an error that lists the entries which the discover blocks leave out, or nil.
+func badEntries(pools []model.Pool) error {
+	var all []error
+	for _, block := range discoverBlocks(pools) {
+		for _, message := range block.BadEntries {
+			all = append(all, errors.New(message))
+		}
+	}
+
+	return errors.Join(all...)
 }
 
 // markFound points each found server of the pools to its record.

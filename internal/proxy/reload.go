@@ -115,6 +115,12 @@ func (p *Proxy) services(c *model.Config) (all []service) {
 
 // apply puts a configuration into effect, or changes nothing. The caller holds p.changing.
 func (p *Proxy) apply(c *model.Config) error {
+	// In a reload or an upgrade, a mistyped network would take away servers that work.
+	isServing := len(p.sockets) > 0
+	if err := badEntries(c.Pools); err != nil && isServing {
+		return refusal{err}
+	}
+
 	rules, err := p.handler.Prepare(c)
 	if err != nil {
 		return refusal{AdviseOnAccess(err)}

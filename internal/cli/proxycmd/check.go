@@ -81,7 +81,8 @@ func checkProxy(ctx context.Context, env *ui.Env, file, id string, strict, asJSO
 	}
 
 	warned := slices.ContainsFunc(findings, func(f syntax.Finding) bool { return f.Severity != syntax.Note })
-	if err == nil && (invalid != nil || strict && warned) {
+	misread := slices.ContainsFunc(findings, func(f syntax.Finding) bool { return f.Misread })
+	if err == nil && (invalid != nil || misread || strict && warned) {
 		return &exit.Error{Status: config.StatusFindings}
 	}
 

@@ -24,6 +24,8 @@ func TestDiscover(t *testing.T) {
 	for _, row := range []struct{ block, more, want string }{
 		{network + checked, "", "conf:3: discover: expected a source in it"},
 		{file + checked, "", "conf:3: discover: expected a network in it"},
+		{"network 192.0.2/24\n" + file + checked, "", `conf:4: network: "192.0.2/24"`},
+		{network + "dns _web.example.com {\nserver 192.0.2\n}\n" + checked, "", "conf:6: server: expected an IP address"},
 		{network + file, "", "conf:3: discover: expected real_server { } in it, with a check"},
 		{network + file + "real_server 192.0.2.1 80\n", "", "conf:6: real_server: expected only a port"},
 		{network + "dns web.example.com\n" + checked, "", "conf:3: discover: expected a port after real_server"},

@@ -51,6 +51,8 @@ type Discover struct {
 	Max      int            // the most servers that it adds
 	Source   Source
 	Port     uint16 // after real_server: it replaces the ports that the source lists
+	// BadEntries has a message for each network or host that a block of the proxy leaves out.
+	BadEntries []string
 
 	broken    bool           // its source has a mistake
 	excepted  []netip.Prefix // after a ! on a line of networks

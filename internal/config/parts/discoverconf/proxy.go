@@ -28,8 +28,13 @@ func ReadInPool(pool string, s *syntax.Statement, port uint16, checks []checker.
 	parse.Lines(b, "discover", poolKeywords, s.Block)
 	d.Source.finish(d.Networks)
 
+	worksWithoutBadEntries := b.mistakes() == 0 && !d.broken && len(d.Networks) > 0
+	if worksWithoutBadEntries {
+		b.tolerateBadEntries()
+	}
+
 	switch {
-	case b.Errors() > 0:
+	case b.Errors() > 0 && !worksWithoutBadEntries:
 	case d.Source.Kind == "":
 		b.Errorf(s, "expected a source in it: file, url, dns, zookeeper, kubernetes or consul")
 	case len(d.Networks) == 0:
@@ -41,4 +46,22 @@ func ReadInPool(pool string, s *syntax.Statement, port uint16, checks []checker.
 	}
 
 	return d, b.Findings
+}
+
+// tolerateBadEntries turns the errors, which must all be about entries of lists, into warnings that still fail a check.
+// One wrong entry must not keep all sites from starting.
+func (b *builder) tolerateBadEntries() {
+	for i := range b.Findings {
+		f := &b.Findings[i]
+		if f.Severity != syntax.Error {
+			continue
+		}
+
+		b.discover.BadEntries = append(b.discover.BadEntries, f.String())
+
+		f.Severity = syntax.Warning
+		f.Advice = true
+		f.Misread = true
+		f.Reason += "; a start leaves it out, and a reload is refused"
+	}
 }
