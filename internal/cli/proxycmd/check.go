@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/user"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -67,6 +68,11 @@ func checkProxy(ctx context.Context, env *ui.Env, file, id string, strict, asJSO
 
 		if table, err := route.Compile(c); err == nil { // CheckFiles reports the error
 			findings = slices.Concat(findings, static.Survey(table), proxy.CheckWithoutRoot(file, c))
+		}
+
+		// The package creates this user along with the unit.
+		if account, err := user.Lookup("drover-proxy"); err == nil {
+			findings = append(findings, proxy.CheckUnit(c, account)...)
 		}
 
 		findings = append(findings,
