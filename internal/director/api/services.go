@@ -74,5 +74,5 @@ var (
 		Name:    "explainPacket",
 		Role:    control.Reader,
 		Summary: "Show what the data path would do with a packet, and why",
-	}, oneAtATime(noContext(rules.Explain)))
+	}, rationed(noContext(rules.Explain)))
 )
