@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -12,7 +13,6 @@ import (
 	"time"
 
 	proxyproto "github.com/pires/go-proxyproto"
-	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/slots"
@@ -22,20 +22,27 @@ import (
 // A clientListener counts its connections against the proxy's limit, and reads their PROXY protocol headers.
 type clientListener struct {
 	net.Listener
+	proxy   *Proxy
 	limiter *slots.Limiter
 	senders []netip.Prefix // peers that must send a header
 	timeout time.Duration  // for that header
 	closed  chan struct{}
 	once    sync.Once
+
+	// deliveryTimeout is how long the client of a closed connection may pause in taking the last bytes.
+	deliveryTimeout time.Duration
 }
 
 func (p *Proxy) newClientListener(listener net.Listener, c *model.Config, l model.Listener) *clientListener {
 	return &clientListener{
 		Listener: listener,
+		proxy:    p,
 		limiter:  &p.clients,
 		senders:  l.AcceptProxy,
 		timeout:  c.HeaderTimeout,
 		closed:   make(chan struct{}),
+
+		deliveryTimeout: max(c.IdleTimeout, time.Minute),
 	}
 }
 
@@ -45,7 +52,7 @@ func (l *clientListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 
-	c := &clientConn{limiter: l.limiter}
+	c := &clientConn{listener: l}
 	if conn, ok := accepted.(*net.TCPConn); ok {
 		c.Conn = tcp.New(conn)
 	} else {
@@ -54,7 +61,7 @@ func (l *clientListener) Accept() (net.Conn, error) {
 
 	peer := c.RemoteAddr().(*net.TCPAddr).AddrPort().Addr().Unmap().WithZone("")
 	c.slot.SetClient(peer)
-	l.limiter.Acquire(&c.slot, c, l.closed)
+	l.limiter.Acquire(&c.slot, evictable{c}, l.closed)
 
 	if !slices.ContainsFunc(l.senders, func(p netip.Prefix) bool { return p.Contains(peer) }) {
 		return c, nil
@@ -66,6 +73,15 @@ func (l *clientListener) Accept() (net.Conn, error) {
 func (l *clientListener) Close() error {
 	l.once.Do(func() { close(l.closed) })
 	return l.Listener.Close()
+}
+
+func (l *clientListener) isClosed() bool {
+	select {
+	case <-l.closed:
+		return true
+	default:
+		return false
+	}
 }
 
 // A halfCloser can end one direction, or reset the connection.
@@ -86,9 +102,13 @@ type Conn interface {
 // A clientConn releases its slot when it is closed.
 type clientConn struct {
 	Conn
-	limiter *slots.Limiter
-	slot    slots.Slot
-	lingers atomic.Bool // see Linger
+	listener *clientListener
+	slot     slots.Slot
+
+	closing   sync.Once
+	lingers   atomic.Bool             // see Linger
+	abrupt    atomic.Bool             // the socket must not linger
+	lingering atomic.Pointer[os.File] // the socket after Close, if it lingers
 }
 
 // clientOf unwraps a connection.
@@ -108,18 +128,25 @@ func clientOf(conn net.Conn) *clientConn {
 	return conn.(*clientConn)
 }
 
-// Sending implements slots.Conn.
-func (c *clientConn) Sending() bool {
-	queued := 0
-	if raw, err := c.SyscallConn(); err == nil {
-		_ = raw.Control(func(fd uintptr) { queued, _ = unix.IoctlGetInt(int(fd), unix.SIOCOUTQ) }) // a closed socket has nothing
+// An evictable is the slots.Conn of a connection that is open or lingers.
+type evictable struct{ conn *clientConn }
+
+func (e evictable) Sending() bool {
+	if file := e.conn.lingering.Load(); file != nil {
+		return unacknowledged(file) > 0
 	}
-	return queued > 0
+	return unacknowledged(e.conn) > 0
 }
 
-func (c *clientConn) Close() error {
-	c.limiter.Release(&c.slot)
-	return c.closeOrLinger()
+// Close frees the socket at once, because another client takes its place.
+func (e evictable) Close() error {
+	e.conn.abrupt.Store(true)
+	err := e.conn.Close()
+
+	if file := e.conn.lingering.Load(); file != nil {
+		return file.Close()
+	}
+	return err
 }
 
 // A proxiedConn has the addresses of its PROXY protocol header, which it reads when it is first used.
@@ -130,6 +157,9 @@ type proxiedConn struct {
 
 func (c proxiedConn) CloseWrite() error           { return c.tcp.CloseWrite() }
 func (c proxiedConn) SetLinger(seconds int) error { return c.tcp.SetLinger(seconds) }
+
+// SyscallConn lets package forward see how full the socket is.
+func (c proxiedConn) SyscallConn() (syscall.RawConn, error) { return c.tcp.SyscallConn() }
 
 // RemoteAddr ignores a header's addresses unless they are TCP's. The server calls it first, and from then on the
 // connection counts for the client, not for the sender.

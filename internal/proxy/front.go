@@ -118,7 +118,7 @@ type webClient struct {
 
 func (c *webClient) Serve(w message.Client, r *message.Request) {
 	slot := &c.conn.slot
-	yields := c.conn.limiter.MustYield(slot)
+	yields := c.conn.listener.limiter.MustYield(slot)
 	upgrade := r.Header.Has("Upgrade")
 
 	slot.Begin()
@@ -128,6 +128,8 @@ func (c *webClient) Serve(w message.Client, r *message.Request) {
 	defer func() { slot.End(r.Context.Err() == nil && (!yields || !upgrade)) }()
 
 	if (c.front.draining.Load() || yields) && !upgrade {
+		// The client does not expect the end, so its next request may be on its way.
+		c.conn.Linger()
 		w.CloseAfter()
 	}
 

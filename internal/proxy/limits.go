@@ -43,8 +43,11 @@ func (p *Proxy) setLimits(c *model.Config) {
 	}
 }
 
-// waitForClients waits until no connection is open, or ctx ends.
+// waitForClients waits until no connection is open or lingers, or ctx ends.
 func (p *Proxy) waitForClients(ctx context.Context) {
-	for p.clients.Status(time.Now()).Open > 0 && sleep.For(ctx, 20*time.Millisecond) == nil {
+	for p.clients.Status(time.Now()).Open > 0 || p.lingering.Load() > 0 {
+		if sleep.For(ctx, 20*time.Millisecond) != nil {
+			return
+		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -73,6 +74,11 @@ type Proxy struct {
 	retiring  sync.WaitGroup     // fronts that accept no connections, and still have some
 	hurry     context.Context    // ends when those must close their connections
 	cut       context.CancelFunc // ends hurry
+	lingering atomic.Int64       // closed connections whose sockets are still open
+
+	// sorting ends when the connections whose site is not known yet must be closed.
+	sorting    context.Context
+	endSorting context.CancelFunc
 
 	successors successors
 
@@ -123,6 +129,7 @@ func Start(o Options) (p *Proxy, err error) {
 	}
 
 	p.hurry, p.cut = context.WithCancel(context.Background())
+	p.sorting, p.endSorting = context.WithCancel(p.hurry)
 
 	var memory upstream.Memory
 	if o.Predecessor != nil {
@@ -260,9 +267,15 @@ func (p *Proxy) finish(ctx context.Context, replaced bool) {
 	go func() {
 		defer close(done)
 		p.retiring.Wait()
-		if replaced {
-			p.waitForClients(p.hurry) // Close ends the tunnels that are left
+
+		// A tunnel may never end by itself, so a stop closes it.
+		if !replaced {
+			p.endSorting()
+			p.handler.Close()
 		}
+
+		// Without this process, the kernel would drop its queued bytes as soon as a client sends one.
+		p.waitForClients(p.hurry)
 	}()
 
 	timeout := p.options.StopTimeout

@@ -107,7 +107,10 @@ func (f *tcpFront) accept(clients net.Listener) {
 			client, ok := f.sort(conn)
 			f.sorting.Done()
 			if ok {
-				clientOf(conn).slot.Begin() // like a WebSocket, it is never evicted
+				slot := &clientOf(conn).slot
+				slot.Begin() // like a WebSocket, it is never evicted
+				defer slot.End(true)
+
 				f.proxy.handler.ServeTCP(client)
 			}
 		}()
@@ -121,7 +124,7 @@ func (f *tcpFront) accept(clients net.Listener) {
 
 // sort finds out whom a connection is for. Unless that is a TCP site, it disposes of the connection.
 func (f *tcpFront) sort(conn net.Conn) (_ forward.TCPClient, isTCP bool) {
-	defer context.AfterFunc(f.proxy.hurry, func() { conn.Close() })()
+	defer context.AfterFunc(f.proxy.sorting, func() { conn.Close() })()
 
 	var hello sni.Hello
 	err := awaitProxyHeader(conn)

@@ -25,11 +25,6 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-type pipeEnd struct{ net.Conn }
-
-func (pipeEnd) CloseWrite() error   { return nil }
-func (pipeEnd) SetLinger(int) error { return nil }
-
 func TestLingeringEnds(t *testing.T) {
 	for pause, want := range map[time.Duration]time.Duration{4 * time.Second: 30 * time.Second, time.Minute: 5 * time.Second} {
 		synctest.Test(t, func(t *testing.T) {
@@ -41,7 +36,8 @@ func TestLingeringEnds(t *testing.T) {
 			}()
 
 			start := time.Now()
-			linger(pipeEnd{proxy})
+			awaitSilence(proxy)
+			proxy.Close()
 			expect(t, fmt.Sprint("pauses of ", pause), time.Since(start), want)
 			time.Sleep(pause)
 		})
@@ -51,7 +47,7 @@ func TestLingeringEnds(t *testing.T) {
 func TestEarlyAnswerOutlivesTheUpload(t *testing.T) {
 	const size = 32 << 20 // more than the sockets hold
 	listen := freePort(t)
-	start(t, site(listen+" accept_proxy 127.0.0.1\nmax_body 1M", addressOf(backend(t, "a"))))
+	f := start(t, site(listen+" accept_proxy 127.0.0.1\nmax_body 1M", addressOf(backend(t, "a"))))
 
 	c := must.Get(dial(listen))
 	defer c.Close()
@@ -62,9 +58,9 @@ func TestEarlyAnswerOutlivesTheUpload(t *testing.T) {
 	}
 
 	expect(t, "response", c.send(""), "413 <nil>")
-	must.Eventually(t, "it lingers", func() bool { return len(lingering) > 0 })
+	must.Eventually(t, "it lingers", func() bool { return f.lingering.Load() > 0 })
 	c.Close()
-	must.Eventually(t, "it has ended", func() bool { return len(lingering) == 0 })
+	must.Eventually(t, "it has ended", func() bool { return f.lingering.Load() == 0 })
 }
 
 // A countedReader is an endless body.

@@ -159,6 +159,8 @@ func serveStandard(w http.ResponseWriter, r *http.Request) {
 	if r.ProtoMajor == 1 {
 		conn.handler().Serve(standardSocket{c}, request)
 	} else {
+		// net/http closes a second after its last write, while the client may still send window updates.
+		linger(conn.socket)
 		conn.handler().Serve(c, request)
 	}
 
