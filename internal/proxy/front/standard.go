@@ -156,11 +156,14 @@ func serveStandard(w http.ResponseWriter, r *http.Request) {
 		request.Body = c
 	}
 
+	// net/http closes while a pipelined request or a window update may still come.
+	if c.closeAfter || r.ProtoMajor == 2 {
+		linger(conn.socket)
+	}
+
 	if r.ProtoMajor == 1 {
 		conn.handler().Serve(standardSocket{c}, request)
 	} else {
-		// net/http closes a second after its last write, while the client may still send window updates.
-		linger(conn.socket)
 		conn.handler().Serve(c, request)
 	}
 
