@@ -14,7 +14,7 @@ import (
 
 // TLS returns the settings for the listener with the given address. They follow each later Set.
 func (m *Manager) TLS(listener string) *tls.Config {
-	return &tls.Config{
+	c := &tls.Config{
 		NextProtos: []string{"h2", "http/1.1", acme.ALPNProto},
 		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 			if IsChallenge(hello.SupportedProtos) {
@@ -23,12 +23,16 @@ func (m *Manager) TLS(listener string) *tls.Config {
 			return m.config.Load().choose(listener, hello)
 		},
 	}
+
+	fallBackToHTTP1(c)
+	return c
 }
 
 // TLSWithoutHTTP is TLS for a site with mode tcp. It ignores ALPN, since only the servers know what they speak.
 func (m *Manager) TLSWithoutHTTP(listener string) *tls.Config {
 	c := m.TLS(listener)
 	c.NextProtos = nil
+	c.GetConfigForClient = nil
 	return c
 }
 
