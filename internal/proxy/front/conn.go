@@ -123,6 +123,11 @@ func (c *conn) recoverPanic() {
 		c.server.logPanic(p)
 		c.socket.Close()
 		c.server.remove(c)
+
+		// The streams must end too. The panic may have left their lock taken, so this comes last.
+		if h2 := c.http2.Load(); h2 != nil {
+			h2.end(errClosed)
+		}
 	}
 }
 
@@ -163,6 +168,8 @@ func (c *conn) sleep() {
 	c.dropBuffer()
 
 	go func() {
+		defer c.recoverPanic()
+
 		n, err := c.Conn.Read(c.first[:])
 		c.wake(n > 0, err)
 	}()
@@ -172,8 +179,6 @@ func (c *conn) sleep() {
 //
 //go:noinline
 func (c *conn) wake(arrived bool, err error) {
-	defer c.recoverPanic()
-
 	c.hasFirst = arrived
 
 	h2 := c.http2.Load()
