@@ -220,6 +220,7 @@ func (c *session) goAway(code http2.ErrCode) {
 	if !c.goingAway {
 		c.goingAway = true
 		c.lastServed = c.lastID
+		c.overhead.earn(earnedByGoAway, maxEarned)
 	}
 
 	_ = c.queue().WriteGoAway(c.lastServed, code, nil)

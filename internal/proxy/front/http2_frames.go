@@ -33,6 +33,7 @@ const (
 	earnedPerFrame   = 4
 	bytesPerEarned   = 256
 	maxEarned        = 1 << 16 // for the frames in a socket's buffer
+	earnedByGoAway   = 1 << 14 // for the requests and cancels that are already on their way
 )
 
 // earn adds n tokens, up to limit.

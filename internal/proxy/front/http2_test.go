@@ -49,6 +49,16 @@ func TestHTTP2(t *testing.T) {
 				_ = c.WriteData(3, false, []byte("a"))
 			}
 		}, []string{"5 GOAWAY 1 NO_ERROR", "9 #1 200", "9 #1 ok.", "9 end"}},
+		"expired calls that cross GOAWAY": {func(c rig2) {
+			c.get(1, "/sleep?9")
+			c.at(5)
+			c.server.Shutdown()
+
+			for i := range uint32(3000) {
+				c.post(3+2*i, "/count")
+				_ = c.WriteRSTStream(3+2*i, http2.ErrCodeCancel)
+			}
+		}, []string{"5 GOAWAY 1 NO_ERROR", "9 #1 200", "9 #1 ok.", "9 end"}},
 		"an unfinished frame of a head": {func(c rig2) { c.at(5); fmt.Fprint(c.Conn, "\x00\x00\x09\x01\x05\x00\x00\x00\x01") }, []string{"15 end"}},
 		"Close":                         {func(c rig2) { c.get(1, "/wait"); c.at(5); c.server.Close() }, []string{"5 end", "6 left"}},
 		"the client leaves":             {func(c rig2) { c.get(1, "/wait"); c.at(5); c.Close() }, []string{"5 end", "6 left"}},
@@ -160,7 +170,7 @@ func TestHTTP2Bounds(t *testing.T) {
 				ended.Store(true)
 			}()
 
-			for ; id < 8000 && !ended.Load(); id += 2 {
+			for ; id < 20_000 && !ended.Load(); id += 2 {
 				row.step(c, id)
 			}
 
