@@ -132,7 +132,7 @@ func (x *exchange) endAttempt(err error) {
 
 	// A failure on the client's side must not count against the server.
 	if failed {
-		clientFailed := bodyErr != nil || x.out.err != nil || x.clientLeft()
+		clientFailed := bodyErr != nil || x.out.err != nil || x.clientLeft() || x.callExpired()
 		if clientFailed {
 			a.outcome = upstream.Canceled
 		}
@@ -213,6 +213,10 @@ func (x *exchange) fail(err error) {
 
 	case x.clientLeft():
 		x.abort(context.Canceled)
+
+	case x.callExpired():
+		x.answerExpiredCall()
+		return
 
 	case a.server == nil,
 		a.outcome == upstream.Refused && a.pool.SorryPage != "":
