@@ -63,6 +63,7 @@ var exhaustions = []exhaustion{
 
 	{name: "PING, CVE-2019-9512", send: repeat(flood, sendFrame(h2.FramePing, 0, "12345678")), end: calm},
 	{name: "SETTINGS, CVE-2019-9515", send: repeat(flood, sendFrame(h2.FrameSettings, 0, "")), end: calm},
+	{name: "answers that pile up unread, CVE-2018-16843", send: repeat(flood, wideOpen, endless, needAnswers), end: "closed", requests: 1},
 	{name: "SETTINGS that move all windows", send: repeat(500, repeat(250, waiting), all(setWindow(1), setWindow(2))), end: calm, requests: 250},
 	{name: "PRIORITY, CVE-2019-9513", send: repeat(flood, waiting, sendFrame(h2.FramePriority, 0, "\x80\x00\x00\x03\x10")), end: calm, requests: 1},
 	{name: "empty DATA, CVE-2019-9518", send: repeat(flood, upload, sendFrame(h2.FrameData, 0, "")), end: calm, requests: 1},
@@ -79,6 +80,7 @@ var exhaustions = []exhaustion{
 	{name: "empty fields, CVE-2019-9516", send: repeat(200, sendHead(wholeHead, "GET", "/", strings.Repeat("\x00\x00\x00", 5000))), end: "431"},
 	{name: "many small fields, CVE-2019-15226", send: repeat(200, sendHead(wholeHead, "GET", "/", strings.Repeat(literal("cookie", "a"), 600))), end: "431"},
 	{name: "long names that differ, CVE-2022-41717", send: repeat(200, newName), end: "200", requests: 200},
+	{name: "a field that comes byte by byte, CVE-2022-41723", send: repeat(100, splitField), end: calm},
 	{name: "a bomb in trailers", send: repeat(200, fillTable, all(upload, sendFrame(h2.FrameHeaders, wholeHead, strings.Repeat("\xbe", 16000)))), end: "RST PROTOCOL_ERROR", requests: 200},
 	{name: "trailers without end", send: repeat(flood, upload, sendFrame(h2.FrameHeaders, headOnly, literal("a", "b"))), end: calm, requests: 1},
 
@@ -101,6 +103,28 @@ var exhaustions = []exhaustion{
 
 func newName(c *flooder) {
 	c.open(wholeHead, "GET", "/", literal(fmt.Sprint(c.id, strings.Repeat("x", 15<<10)), "a"))
+}
+
+// needAnswers sends frames that the proxy must acknowledge.
+func needAnswers(c *flooder) {
+	c.frame(h2.FramePing, 0, 0, "12345678")
+	c.frame(h2.FrameSettings, 0, 0, "")
+}
+
+// splitField sends a long name in Huffman code, and then its value in frames of one byte. A decoder
+// may read the name again for each frame.
+func splitField(c *flooder) {
+	const frames = 1900 // just within the bound for one header
+	field := literal(strings.Repeat("a", 24<<10), strings.Repeat("a", 16<<10))
+	last := len(field) - 1
+
+	c.open(h2.FlagHeadersEndStream, "GET", "/", field[:16000])
+	c.frame(h2.FrameContinuation, 0, c.id, field[16000:last-frames])
+
+	for i := last - frames; i < last; i++ {
+		c.frame(h2.FrameContinuation, 0, c.id, field[i:i+1])
+	}
+	c.frame(h2.FrameContinuation, h2.FlagContinuationEndHeaders, c.id, field[last:])
 }
 
 // dribble takes the responses byte by byte, until the first is reset.

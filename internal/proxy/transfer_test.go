@@ -21,6 +21,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/proxy/static"
+	"github.com/drover-lvs/drover/test/engine"
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -142,12 +143,20 @@ func TestStalledUploadHoldsUpNoOther(t *testing.T) {
 
 	client := &http.Client{Transport: transport, Timeout: 30 * time.Second}
 	stalled := new(countedReader)
-	go func() {
-		_, _ = transport.RoundTrip(must.Get(http.NewRequestWithContext(t.Context(), "POST", "http://"+f.address+"/busy", stalled))) // has no timeout
-	}()
-	<-arrived
 
-	for before := int64(-1); before != stalled.Load(); { // until the first upload stands still
+	// With net/http, eight uploads use up the connection's window.
+	uploads := 12
+	if engine.IsStandard() {
+		uploads = 7
+	}
+
+	for range uploads {
+		r := must.Get(http.NewRequestWithContext(t.Context(), "POST", "http://"+f.address+"/busy", stalled))
+		go func() { _, _ = transport.RoundTrip(r) }() // has no timeout
+		<-arrived
+	}
+
+	for before := int64(-1); before != stalled.Load(); { // until those uploads stand still
 		before = stalled.Load()
 		must.Get(client.Post("http://"+f.address, "", bytes.NewReader(make([]byte, 2<<20)))).Body.Close()
 	}

@@ -263,3 +263,19 @@ func TestHTTP2HeavyClients(t *testing.T) {
 		})
 	}
 }
+
+func TestHTTP2KeepsALongWriteTimeout(t *testing.T) {
+	withRig(t, "a pause beyond the idle timeout", func(t *testing.T, r *rig) {
+		const size = 1 << 20
+		c := r.greet(size)
+		_ = c.WriteWindowUpdate(0, size)
+
+		c.get(1, fmt.Sprint("/patient?", size))
+		_, _ = c.next() // the header
+		r.at(9 * 60)
+
+		if got := c.finish(t, 1, nil); got != size {
+			t.Errorf("got %d bytes, want %d", got, size)
+		}
+	})
+}

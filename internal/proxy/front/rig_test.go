@@ -122,6 +122,10 @@ func (r *rig) Serve(w message.Client, request *message.Request) {
 	case "/bytes":
 		_, _ = w.Write(make([]byte, n))
 		return
+	case "/patient":
+		w.SetWriteTimeout(10 * time.Minute)
+		_, _ = w.Write(make([]byte, n))
+		return
 	case "/count":
 		size, _ := io.Copy(io.Discard, request.Body)
 		fmt.Fprint(w, size)
