@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"crypto/tls"
+	"errors"
 	"io"
 	"net"
 	"net/netip"
@@ -47,7 +48,7 @@ func (p *Proxy) newClientListener(listener net.Listener, c *model.Config, l mode
 }
 
 func (l *clientListener) Accept() (net.Conn, error) {
-	accepted, err := l.Listener.Accept()
+	accepted, err := l.acceptUnreserved()
 	if err != nil {
 		return nil, err
 	}
@@ -68,6 +69,24 @@ func (l *clientListener) Accept() (net.Conn, error) {
 	}
 
 	return proxiedConn{proxyproto.NewConn(c, proxyproto.WithPolicy(proxyproto.REQUIRE), proxyproto.SetReadHeaderTimeout(l.timeout)), c}, nil
+}
+
+// acceptUnreserved closes the connections that would use a reserved file.
+func (l *clientListener) acceptUnreserved() (net.Conn, error) {
+	for {
+		conn, err := l.Listener.Accept()
+		if errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE) {
+			slots.RecordShortage(slots.Files)
+		}
+		if err != nil {
+			return nil, err
+		}
+
+		if slots.CheckConn(conn.(syscall.Conn)) == nil {
+			return conn, nil
+		}
+		conn.Close()
+	}
 }
 
 func (l *clientListener) Close() error {

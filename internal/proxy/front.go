@@ -91,6 +91,7 @@ func (p *Proxy) newFront(c *model.Config, l model.Listener) *webFront {
 		HeaderTimeout: c.HeaderTimeout,
 		IdleTimeout:   c.IdleTimeout,
 		Log:           p.options.Log,
+		Uploads:       &p.uploads,
 	}
 
 	s.Open = func(socket net.Conn) message.Handler {

@@ -8,15 +8,18 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/slots"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 const (
 	defaultConnections = 20_000
-	spareFiles         = 256      // for listeners, checks, logs and pages
-	baseMemory         = 64 << 20 // bytes
-	siteMemory         = 12 << 10 // bytes, with its share of garbage
-	connectionMemory   = 40 << 10 // bytes, besides the request's header
+	spareFiles         = 256       // for listeners, checks, logs and pages
+	baseMemory         = 64 << 20  // bytes
+	siteMemory         = 12 << 10  // bytes, with its share of garbage
+	connectionMemory   = 40 << 10  // bytes, besides the request's header
+	uploadMemory       = 16 << 10  // bytes of unread HTTP/2 uploads, for each allowed connection
+	minUploadMemory    = 128 << 20 // bytes for all connections
 )
 
 // setLimits sets the limits on connections and memory.
@@ -24,8 +27,11 @@ func (p *Proxy) setLimits(c *model.Config) {
 	connections := cmp.Or(c.MaxConnections, defaultConnections)
 	var files unix.Rlimit
 	if unix.Getrlimit(unix.RLIMIT_NOFILE, &files) == nil {
+		limit := int(min(files.Cur, 1<<30))
+		slots.SetFileLimit(limit)
+
 		// Each client may need a connection to a server too.
-		if possible := max(int(min(files.Cur, 1<<30))-spareFiles, 32) / 2; possible < connections {
+		if possible := max(limit-spareFiles, 32) / 2; possible < connections {
 			connections = possible
 			if c.MaxConnections > 0 {
 				p.options.Log.Warn("max_connections is lowered to fit the limit on open files: raise ulimit -n",
@@ -34,12 +40,17 @@ func (p *Proxy) setLimits(c *model.Config) {
 		}
 	}
 
+	uploads := max(minUploadMemory, int64(connections)*uploadMemory)
+	p.uploads.SetLimit(uploads)
 	p.clients.SetLimit(connections)
+
 	if p.options.Pacer != nil {
 		p.options.Pacer.sites.Store(int64(len(c.Sites)))
 	}
 	if p.options.LimitMemory != nil {
-		p.options.LimitMemory(baseMemory + int64(len(c.Sites))*siteMemory + c.CacheSize*3/2 + c.Buffers.Memory + int64(connections)*int64(connectionMemory+c.MaxHeader))
+		sites := int64(len(c.Sites)) * siteMemory
+		clients := int64(connections) * int64(connectionMemory+c.MaxHeader)
+		p.options.LimitMemory(baseMemory + sites + c.CacheSize*3/2 + c.Buffers.Memory + clients + uploads)
 	}
 }
 

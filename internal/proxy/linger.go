@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/proxy/slots"
 )
 
 // How long a client may go on sending once it has acknowledged all bytes: in all, and in silence.
@@ -71,9 +73,15 @@ func (c *clientConn) startLingering() error {
 	if err != nil {
 		return err
 	}
-	c.lingering.Store(file)
 
+	// A closed listener gets no more clients, so its last responses may use the reserved files.
 	l := c.listener
+	if !l.isClosed() && slots.CheckConn(file) != nil {
+		file.Close()
+		return syscall.EMFILE
+	}
+
+	c.lingering.Store(file)
 	if l.proxy.lingering.Add(1) <= maxSlotless {
 		l.limiter.Release(&c.slot)
 	}

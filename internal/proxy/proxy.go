@@ -19,6 +19,7 @@ import (
 	"github.com/drover-lvs/drover/internal/net/control"
 	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
+	"github.com/drover-lvs/drover/internal/proxy/front"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/slots"
 	"github.com/drover-lvs/drover/internal/proxy/traffic"
@@ -64,6 +65,7 @@ type Proxy struct {
 	meter     *traffic.Meter
 	accessLog traffic.Log
 	clients   slots.Limiter
+	uploads   front.UploadBudget
 	access    control.Access
 	certs     *certs.Manager
 	control   *socket

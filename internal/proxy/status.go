@@ -7,9 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/proxy/forward"
+	"github.com/drover-lvs/drover/internal/proxy/slots"
 	"github.com/drover-lvs/drover/internal/proxy/traffic"
 	"github.com/drover-lvs/drover/internal/proxy/upstream"
 )
@@ -37,6 +39,7 @@ type Status struct {
 	certs.Report
 
 	bufferFault, passwordFault forward.Fault
+	shortages                  map[status.Code]time.Time // when each last failed a client
 
 	failures []traffic.Failure
 	problems []status.Problem // every problem, even if the verdict has no room for it
@@ -89,6 +92,12 @@ func (p *Proxy) Status() *Status {
 	s.Recent, s.failures = p.meter.Recent(now)
 	s.bufferFault, s.passwordFault = p.handler.Faults()
 	s.AccessLog = p.accessLog.Status()
+
+	s.shortages = map[status.Code]time.Time{
+		problem.ProxyOutOfFiles:  slots.LastShortage(slots.Files),
+		problem.ProxyOutOfPorts:  slots.LastShortage(slots.Ports),
+		problem.ProxyUploadsFull: p.uploads.LastFull(),
+	}
 
 	if h := p.options.helper; h != nil && h.Err() != nil {
 		f.helper.reason = h.Err().Error()

@@ -92,6 +92,12 @@ func judgeProcess(s *Status, f *facts) {
 		}
 	}
 
+	for code, at := range s.shortages {
+		if s.At.Sub(at) < recently {
+			s.add(code, time.Time{}, status.Values{})
+		}
+	}
+
 	if s.At.Sub(s.Connections.LastFull) < recently {
 		s.add(problem.ProxyConnectionsFull, time.Time{}, status.Values{"limit": strconv.Itoa(s.Connections.Limit)})
 	}

@@ -4,6 +4,9 @@ import "github.com/drover-lvs/drover/internal/daemon/status"
 
 // The codes of the layer-7 proxy's problems.
 const (
+	ProxyOutOfFiles      status.Code = "proxy_out_of_files"
+	ProxyOutOfPorts      status.Code = "proxy_out_of_ports"
+	ProxyUploadsFull     status.Code = "proxy_uploads_full"
 	ProxyPoolDown        status.Code = "proxy_pool_down"
 	ProxySorryServes     status.Code = "proxy_sorry_serves"
 	ProxyPoolFull        status.Code = "proxy_pool_full"
@@ -26,6 +29,22 @@ const (
 
 var proxyOperation = []Kind{
 	{
+		ProxyOutOfFiles, status.Critical, Here,
+		Text{
+			"The proxy has run out of open files in the last minute", "it has turned clients away",
+			"raise LimitNOFILE or ulimit -n on $machine, or set max_client_requests",
+		},
+		Text{"最近一分钟内代理用尽了文件描述符", "部分客户端被拒绝", "请在 $machine 上调大 LimitNOFILE 或 ulimit -n，或设置 max_client_requests"},
+	},
+	{
+		ProxyOutOfPorts, status.Critical, Here,
+		Text{
+			"The proxy has run out of local ports in the last minute", "it could not connect to a server",
+			"widen net.ipv4.ip_local_port_range on $machine, or set max_conn or max_client_requests",
+		},
+		Text{"最近一分钟内代理用尽了本地端口", "无法连接服务器", "请在 $machine 上扩大 net.ipv4.ip_local_port_range，或设置 max_conn 或 max_client_requests"},
+	},
+	{
 		ProxyPoolDown, status.Critical, Here,
 		Text{"The pool $pool has no server that can answer", "its requests fail", `run "drover proxy status" on $machine`},
 		Text{"服务器池 $pool 没有可用的服务器", "它的请求都会失败", `请在 $machine 上运行 "drover proxy status"`},
@@ -47,6 +66,14 @@ var proxyOperation = []Kind{
 			"raise max_connections, or add a node; against one client's slow requests, set max_client_requests",
 		},
 		Text{"最近一分钟内有客户端在等待代理", "连接数已达上限 $limit", "请调大 max_connections，或增加节点；若是单个客户端的慢请求所致，请设置 max_client_requests"},
+	},
+	{
+		ProxyUploadsFull, status.Critical, Here,
+		Text{
+			"The proxy has reset HTTP/2 uploads in the last minute", "too many wait in memory for their servers",
+			"set buffer_requests or max_client_requests, or raise max_connections",
+		},
+		Text{"最近一分钟内代理重置过 HTTP/2 上传", "在内存中等待服务器的上传太多", "请设置 buffer_requests 或 max_client_requests，或调大 max_connections"},
 	},
 	{
 		ProxyBufferFailed, status.Critical, Here,

@@ -15,6 +15,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/proxy/http1"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/slots"
 	"github.com/drover-lvs/drover/internal/proxy/tcp"
 	"github.com/drover-lvs/drover/internal/sys/privsep"
 )
@@ -78,7 +79,7 @@ func proxyHeader(version int, client, local netip.AddrPort) string {
 }
 
 // connect opens a connection, within the pool's ConnectTimeout. It goes on when the client leaves, so that its errors
-// are always the server's.
+// are never the client's.
 func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
 	// FastCGI needs a connection for each request, so it first tries a cheaper way to connect.
 	plainUnix := key.Socket != "" && key.Preface == "" && key.TLS == nil
@@ -93,7 +94,7 @@ func (h *Handler) connect(p *pool, key http1.Key) (net.Conn, error) {
 
 	socket, err := h.dial(ctx, &key)
 	if err != nil {
-		return nil, connectError{err}
+		return nil, connectError{markShortage(err, key.Server)}
 	}
 
 	conn, err := p.handshake(ctx, socket, &key)
@@ -143,10 +144,33 @@ func (h *Handler) dial(ctx context.Context, key *http1.Key) (net.Conn, error) {
 	}
 
 	for {
-		conn, err := privsep.DialUnix(ctx, key.Socket)
+		conn, err := dialUnix(ctx, key.Socket)
 		if !errors.Is(err, syscall.EAGAIN) {
 			return conn, err
 		}
 		time.Sleep(backlogPause) // the next connect fails if ctx has ended
 	}
+}
+
+// serverDialer gives up before the connect if it would use a reserved file.
+var serverDialer = net.Dialer{
+	ControlContext: func(_ context.Context, _, _ string, raw syscall.RawConn) error { return slots.CheckSocket(raw) },
+}
+
+func dialTCP(ctx context.Context, server netip.AddrPort) (net.Conn, error) {
+	return serverDialer.DialContext(ctx, "tcp", server.String())
+}
+
+func dialUnix(ctx context.Context, path string) (net.Conn, error) {
+	conn, err := privsep.DialUnix(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+
+	if err := slots.CheckConn(conn.(syscall.Conn)); err != nil {
+		conn.Close()
+		return nil, err
+	}
+
+	return conn, nil
 }

@@ -57,9 +57,7 @@ func New(options Options) *Handler {
 	}
 
 	if options.Dial == nil {
-		options.Dial = func(ctx context.Context, server netip.AddrPort) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", server.String())
-		}
+		options.Dial = dialTCP
 	}
 
 	h := &Handler{options: options, limiter: newLimiter(), inFlight: inFlight{counts: map[clientInZone]int{}}}

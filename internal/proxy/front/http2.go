@@ -60,6 +60,7 @@ type session struct {
 	window           int64 // for our DATA
 	streamWindow     int64 // each stream's initial window for our DATA
 	largeWindows     int   // streams with a large window for the client's DATA
+	uploadMemory     int   // bytes that the streams' bodies take
 	overhead, resets allowance
 	unwanted
 	output

@@ -115,7 +115,7 @@ func (s *stream) respond() bool {
 func (s *stream) close(cause error) {
 	delete(s.session.streams, s.id)
 	s.closed = cause
-	s.body = bytes.Buffer{}
+	s.freeBody()
 
 	if s.hasLargeWindow {
 		s.session.largeWindows--
@@ -186,7 +186,10 @@ func (s *stream) receive(f *http2.DataFrame) error {
 		return http2.StreamError{StreamID: s.id, Code: code}
 	}
 
-	s.body.Write(f.Data())
+	if !s.store(f.Data()) {
+		return http2.StreamError{StreamID: s.id, Code: http2.ErrCodeEnhanceYourCalm}
+	}
+
 	s.expected -= size
 	s.ended = f.StreamEnded()
 
@@ -283,7 +286,12 @@ func (s *stream) Read(p []byte) (int, error) {
 	}
 
 	n, _ := s.body.Read(p)
-	s.consume(n, true)
+
+	tight := c.server.settings.Uploads.isTight()
+	s.consume(n, !tight)
+	if tight && s.body.Len() == 0 {
+		s.freeBody()
+	}
 
 	if s.ended && s.body.Len() == 0 {
 		return n, io.EOF

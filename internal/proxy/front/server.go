@@ -27,6 +27,7 @@ type Settings struct {
 	HeaderTimeout time.Duration
 	IdleTimeout   time.Duration
 	Log           *slog.Logger
+	Uploads       *UploadBudget // nil for no limit; Standard ignores it
 }
 
 // An Engine serves the connections of a listener.
@@ -75,6 +76,10 @@ func New(s Settings) *Server {
 	if s.TLS != nil {
 		s.TLS = s.TLS.Clone()
 		s.TLS.DynamicRecordSizingDisabled = true // each small record would be a system call
+	}
+
+	if s.Uploads == nil {
+		s.Uploads = new(UploadBudget)
 	}
 
 	return &Server{

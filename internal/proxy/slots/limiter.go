@@ -1,5 +1,6 @@
 // Package slots bounds the number of client connections. At the limit it evicts idle connections, beginning with the
 // address that has the most. It knows no protocol: the server says when a connection is busy.
+// It also keeps the last open files of the process from clients.
 package slots
 
 import (

@@ -108,7 +108,7 @@ func (b *Buffer) growFile() (err error) {
 	}
 
 	if b.file == nil {
-		b.file, err = b.store.create()
+		b.file, err = b.store.create(b.response)
 	}
 	if err == nil && b.response && b.fileSize%lookEvery == 0 && crowded(b.file) {
 		err = ErrFull

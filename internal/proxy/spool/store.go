@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/proxy/slots"
 )
 
 const (
@@ -90,7 +92,7 @@ func (s *Store) returnDisk(size int64, response bool) {
 
 // create returns a new file, which the kernel removes when it is closed. /var/tmp comes before
 // /tmp, which is often in memory.
-func (s *Store) create() (*os.File, error) {
+func (s *Store) create(response bool) (*os.File, error) {
 	folder := cmp.Or(s.limits.Load().Folder, os.Getenv("TMPDIR"))
 	file, err := os.CreateTemp(cmp.Or(folder, "/var/tmp"), "drover-body-")
 	if folder == "" && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.EROFS)) { // as in a container
@@ -100,12 +102,20 @@ func (s *Store) create() (*os.File, error) {
 		return nil, err
 	}
 
-	if err := os.Remove(file.Name()); err != nil {
+	if err := cmp.Or(os.Remove(file.Name()), checkDescriptor(file, response)); err != nil {
 		file.Close()
 		return nil, err
 	}
 
 	return file, nil
+}
+
+// checkDescriptor returns an error if the process can't spare a new file. Responses give up first.
+func checkDescriptor(file *os.File, response bool) error {
+	if response && slots.FilesAreScarce(file.Fd()) {
+		return ErrFull
+	}
+	return slots.CheckFile(file.Fd())
 }
 
 // crowded reports whether a file's disk is down to its last tenth, or to maxReserve if that is less. Responses leave

@@ -5,6 +5,8 @@ import (
 	"os"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/proxy/slots"
 )
 
 // DialUnix connects to a Unix socket if that works at once, as it mostly does. It saves three of
@@ -15,7 +17,7 @@ func DialUnix(path string) (net.Conn, bool) {
 		return nil, false
 	}
 
-	if unix.Connect(fd, &unix.SockaddrUnix{Name: path}) != nil {
+	if slots.CheckFile(uintptr(fd)) != nil || unix.Connect(fd, &unix.SockaddrUnix{Name: path}) != nil {
 		unix.Close(fd)
 		return nil, false
 	}
