@@ -141,7 +141,7 @@ func (x *exchange) endAttempt(err error) {
 	x.reportFailure(err)
 	if !a.released {
 		a.released = true
-		a.server.Release(a.outcome)
+		a.server.Release(outcomeForServer(a.outcome, err))
 	}
 }
 

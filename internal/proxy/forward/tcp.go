@@ -178,7 +178,7 @@ func (x *exchange) connectTCP() (conn net.Conn, err error) {
 			break
 		}
 
-		a.server.Release(upstream.Refused)
+		a.server.Release(outcomeForServer(upstream.Refused, err))
 		x.retryConnect()
 
 		if a.next != nil {

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/internal/proxy/slots"
 )
 
 // Small is the size below which a file is read and written, in bytes. A larger one is worth sendfile.
@@ -51,8 +53,10 @@ func (f *File) setContent(fd int) (err error) {
 	f.Modified = time.Unix(stat.Mtim.Unix())
 
 	switch kind := stat.Mode & unix.S_IFMT; {
-	case err != nil, kind == unix.S_IFREG:
+	case err != nil:
 		return err
+	case kind == unix.S_IFREG:
+		return slots.CheckFile(uintptr(fd))
 	case kind == unix.S_IFDIR:
 		return unix.EISDIR
 	}
