@@ -20,6 +20,7 @@ const (
 	slow      = "go test -run=^TestSlow -skip=" + releasedTests + " "
 	race      = "env CGO_ENABLED=1 go test -race " + quickOnly
 	standard  = "env DROVER_TEST_ENGINE=standard "
+	marked    = "go test -run=^TestSlowMarked$ ./test/proxy/marked "
 	lamp      = "go test -tags=lamp ./test/lamp "
 	fleet     = "go test -p=1 -tags=fleet "
 	twin      = "go test -tags=twin ./test/twin "
@@ -311,11 +312,18 @@ var otherSlices = []slice{
 	)},
 	{name: "proxy-suites", tier: rotating, timeout: 30 * time.Minute, needs: slowLabs + " tool-judges", commands: run(
 		slow+"./internal/proxy/... ./test/proxy/cachesuite ./test/convert",
+		slow+"./test/proxy/marked",
 		"go test -C=test/proxy/judges -parallel=3 ./...",
 	)},
 	{name: "proxy-standard", tier: rotating, timeout: 30 * time.Minute, needs: slowLabs + " tool-judges", commands: run(
 		standard+"go test -skip="+releasedTests+" ./internal/proxy ./internal/proxy/forward ./test/proxy/cachesuite",
+		standard+slow+"./test/proxy/marked",
 		standard+"go test -C=test/proxy/judges -parallel=3 ./...",
+	)},
+	{name: "proxy-marked", tier: soakOnly, timeout: 4 * time.Hour, needs: "setup-test-race build", commands: run(
+		marked+"-seed=$SEED -requests=1000000",
+		marked+"-seed=$SEED+1 -requests=50000 -race-program",
+		standard+marked+"-seed=$SEED+2 -requests=20000 -race-program",
 	)},
 	{name: "proxy-apps", tier: rotating, timeout: 30 * time.Minute, needs: "setup-proxy-apps", paths: "internal/proxy/", commands: run(slow + "./test/proxy/apps")},
 	{name: "proxy-imports", tier: soakOnly, timeout: 4 * time.Hour, needs: "setup-test", commands: run(
