@@ -212,6 +212,8 @@ type replayConn struct {
 	unread []byte
 }
 
+func (c *replayConn) SyscallConn() (syscall.RawConn, error) { return clientOf(c).SyscallConn() }
+
 func (c *replayConn) Read(p []byte) (int, error) {
 	if len(c.unread) == 0 {
 		return c.halfCloser.Read(p)

@@ -4,94 +4,25 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"os"
-	"strings"
+	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
-	"golang.org/x/net/http/httpguts"
-
-	"github.com/drover-lvs/drover/internal/proxy/http1"
-	"github.com/drover-lvs/drover/internal/proxy/message"
+	"github.com/drover-lvs/drover/internal/proxy/tcp"
 )
 
 // minTunnelTimeout lets a WebSocket without pings stay open under the default timeout.
 const minTunnelTimeout = time.Hour
 
-// upgradeOf returns the protocols that a request may switch to (RFC 9110, Section 7.8). It returns ""
-// if a protocol carries further HTTP requests, because these requests would pass no guard.
-func upgradeOf(r *message.Request) string {
-	if r.Version != message.HTTP11 || !r.Header.HasToken("Connection", "upgrade") {
-		return ""
-	}
+// lastBytesTimeout is how long one side of a tunnel may take for the last bytes of a side that has left.
+const lastBytesTimeout = 30 * time.Second
 
-	protocols := r.Header.Join("Upgrade", ", ")
-	isSeparator := func(c rune) bool { return !httpguts.IsTokenRune(c) }
-	for _, word := range strings.FieldsFunc(strings.ToLower(protocols), isSeparator) {
-		if strings.HasPrefix(word, "h2") || word == "http" || word == "tls" {
-			return ""
-		}
-	}
-
-	return protocols
-}
-
-// tunnel passes on a 101 response, and then copies in both directions until the connections end.
-func (x *exchange) tunnel(conn *http1.Conn, reason message.Reason) error {
-	h := x.out.Header()
-	protocol := h.Get("Upgrade")
-	requested := x.upgrade != "" && protocol != "" && httpguts.HeaderValuesContainsToken([]string{x.upgrade}, protocol)
-	if !requested {
-		return fmt.Errorf("the server switched to %.40q, which the client did not ask for", protocol)
-	}
-
-	// The new protocol begins after the request's body.
-	x.in.awaitUpload()
-	if ended, err := x.in.state(); !ended {
-		return cmp.Or(err, errors.New("the server switched protocols, and did not take the request's body"))
-	}
-
-	x.handler.tunnels.Add(1)
-	defer x.handler.tunnels.Add(-1)
-
-	// Only an HTTP/1.1 client can upgrade, and each such client is a Hijacker.
-	client, fromClient, err := x.out.client.(message.Hijacker).Hijack()
-	if err != nil {
-		return err
-	}
-	defer client.Close()
-
-	x.Status = http.StatusSwitchingProtocols
-	x.out.hijacked = true
-	server, fromServer := conn.Hijack()
-
-	dropHopByHop(h)
-	x.readServerHeader(h)
-	x.hideAccel(h)
-	x.out.edit(h, http.StatusSwitchingProtocols)
-	h.Del("Content-Length")
-	h.Update(message.Header{{Name: "Connection", Value: "Upgrade"}, {Name: "Upgrade", Value: protocol}})
-
-	head := []byte("HTTP/1.1 101 " + reason.For(x.Status) + "\r\n")
-	for _, f := range *h {
-		head = appendField(head, f.Spelled(), f.Value)
-	}
-	head = append(head, "\r\n"...)
-	head = append(head, fromServer...)
-
-	in, out := x.runTunnel(client, server, head, fromClient, func() {
-		conn.Abort()
-		client.Close()
-	})
-
-	x.BytesIn = int64(len(fromClient)) + in
-	x.BytesOut = int64(len(fromServer)) + out
-	return nil
-}
+// errLeft means that the receiving side of a tunnel has left. What it has sent can still be read.
+var errLeft = errors.New("the other side has left")
 
 // runTunnel sends each side its first bytes, and then copies in both directions until the
 // connections end. It returns how many bytes it has read from the client and from the server.
@@ -111,8 +42,15 @@ func (x *exchange) runTunnel(client, server net.Conn, toClient, toServer []byte,
 	received := make(chan int64)
 	go func() { received <- t.copy(s, c, toServer) }()
 	out = t.copy(c, s, toClient)
+	in = <-received
 
-	return <-received, out
+	if t.lastBytes != nil {
+		tcp.AwaitDelivery(client)
+		tcp.AwaitDelivery(server)
+		t.lastBytes.Stop()
+	}
+
+	return in, out
 }
 
 // A side is one connection of a tunnel. Its readTimeout applies once the other side has closed its half.
@@ -127,6 +65,14 @@ type tunnel struct {
 	close      func()
 	reads      atomic.Uint64 // counts reads in both directions
 	halfClosed atomic.Bool
+
+	leaving   sync.Once
+	lastBytes *time.Timer // nil until a side has left
+}
+
+// closeSoon bounds the time for the last bytes of a side that has left.
+func (t *tunnel) closeSoon() {
+	t.leaving.Do(func() { t.lastBytes = time.AfterFunc(lastBytesTimeout, t.close) })
 }
 
 // copy writes first, and then all that it reads. It returns the number of bytes read.
@@ -148,16 +94,30 @@ func (t *tunnel) copy(to, from side, first []byte) (total int64) {
 		total += int64(n)
 	}
 
-	// A clean end is passed on as a half-close. Anything else ends both directions.
-	if err != io.EOF || !to.closeWrite() {
-		t.close()
-		return total
+	t.endDirection(to, err)
+	return total
+}
+
+// endDirection passes a clean end on as a half-close. Anything else ends the other direction too.
+func (t *tunnel) endDirection(to side, err error) {
+	if err == io.EOF {
+		err = to.closeWrite()
 	}
 
-	// The other direction may be blocked in a read, with the deadline of an open tunnel.
-	t.halfClosed.Store(true)
-	_ = to.SetReadDeadline(time.Now().Add(to.readTimeout))
-	return total
+	switch {
+	case err == nil:
+		// The other direction may be blocked in a read, with the deadline of an open tunnel.
+		t.halfClosed.Store(true)
+		_ = to.SetReadDeadline(time.Now().Add(to.readTimeout))
+	case errors.Is(err, errLeft):
+		t.closeSoon()
+	case isReset(err):
+		t.closeSoon()
+		tcp.AwaitDelivery(to.Conn)
+		t.close()
+	default:
+		t.close()
+	}
 }
 
 // copyOnce passes on the bytes of one read.
@@ -186,10 +146,13 @@ func (t *tunnel) copyOnce(to, from side, buffer []byte) (int, error) {
 	return n, err
 }
 
-// closeWrite closes the sending half of the connection, and reports whether that was possible.
-func (s side) closeWrite() bool {
+// closeWrite closes the sending half of the connection.
+func (s side) closeWrite() error {
 	half, ok := s.Conn.(interface{ CloseWrite() error })
-	return ok && half.CloseWrite() == nil
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	return markLeft(half.CloseWrite())
 }
 
 func (s side) write(p []byte) error {
@@ -199,5 +162,17 @@ func (s side) write(p []byte) error {
 
 	_ = s.SetWriteDeadline(time.Now().Add(s.writeTimeout))
 	_, err := s.Write(p)
+	return markLeft(err)
+}
+
+// markLeft returns errLeft for a write that has met a reset.
+func markLeft(err error) error {
+	if isReset(err) {
+		return errLeft
+	}
 	return err
+}
+
+func isReset(err error) bool {
+	return errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) || errors.Is(err, syscall.ENOTCONN)
 }

@@ -7,6 +7,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/proxy/tcp"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 const (
@@ -73,4 +76,43 @@ func TestTunnel(t *testing.T) {
 		r.must(err)
 		r.check("last bytes", string(rest), "bye")
 	})
+}
+
+// One side sends its last bytes and leaves, while the other still sends pings, and has yet to read.
+func TestTunnelDeliversLastBytes(t *testing.T) {
+	const size = 400 << 10
+
+	for _, leaver := range []string{"server", "client"} {
+		t.Run(leaver, func(t *testing.T) {
+			r := newRig(t, true)
+			l := r.addListener()
+			reader := r.connect()
+			reader.send(upgrade)
+
+			sender := newWire(must.Get(l.Accept()))
+			defer sender.Close()
+
+			sender.head()
+			sender.send(switched)
+			reader.head()
+
+			if leaver == "client" {
+				sender, reader = reader, sender
+			}
+
+			sender.send(strings.Repeat("x", size))
+			tcp.AwaitDelivery(sender.Conn)
+			sender.Close()
+
+			// The first ping causes a reset, the second meets it, and the others stay unread.
+			for range 5 {
+				reader.send("ping")
+				time.Sleep(10 * time.Millisecond)
+			}
+
+			n, _ := io.Copy(io.Discard, reader.in)
+			r.check("bytes", n, int64(size))
+			r.check("status", (<-r.records).Status, 101)
+		})
+	}
 }
