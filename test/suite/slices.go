@@ -326,6 +326,13 @@ var otherSlices = []slice{
 		standard+marked+"-seed=$SEED+2 -requests=20000 -race-program",
 	)},
 	{name: "proxy-apps", tier: rotating, timeout: 30 * time.Minute, needs: "setup-proxy-apps", paths: "internal/proxy/", commands: run(slow + "./test/proxy/apps")},
+	{name: "proxy-secrets", tier: soakOnly, timeout: time.Hour, needs: "setup-test", commands: run(
+		"go test -run=^TestSlowSecrets$ ./test/convert -first-seed=$SEED -combinations=2000",
+	)},
+	{name: "proxy-trials", tier: soakOnly, timeout: time.Hour, needs: "setup-test", commands: run(
+		"go test -run=^TestSlowFaults$ ./test/convert -first-seed=$SEED -seeds=25",
+		"go test -run=^TestSlowApplications$ ./test/convert -first-seed=$SEED -seeds=40",
+	)},
 	{name: "proxy-imports", tier: soakOnly, timeout: 4 * time.Hour, needs: "setup-test", commands: run(
 		"go test -run=^TestSlowGenerated$ ./test/convert -first-seed=$SEED -seeds=2000",
 		"go test -run=^TestSlowDamaged$ ./test/convert -first-seed=$SEED -damaged=5000",

@@ -272,6 +272,8 @@ func TestServerTLS(t *testing.T) {
 			{model.ServerTLS{CAFile: ca, Name: "example.com"}, string(protocol) + " example.com"},
 			{model.ServerTLS{CAFile: ca, Name: "example.net"}, "502 Bad Gateway\n"},
 			{model.ServerTLS{Name: "example.net", Insecure: true}, string(protocol) + " example.net"},
+			{model.ServerTLS{CAFile: ca, Name: model.AnyName}, string(protocol) + " "},
+			{model.ServerTLS{Name: model.AnyName}, "502 Bad Gateway\n"},
 			{model.ServerTLS{Name: "example.com"}, "502 Bad Gateway\n"},
 		} {
 			pool := *r.pool

@@ -52,6 +52,8 @@ var kinds = []kind{
 	{name: "stored gzip", pools: stored, shared: true, prepare: askForGzip, serve: sendCacheable, check: isWhole},
 	{name: "X-Accel-Redirect", pools: allPools, shared: true, serve: redirectToFile, check: isWhole},
 	{name: "tunnel", pools: []string{"http1"}, needs: upgrades, prepare: askForTunnel, serve: tunnel, check: isTunnel},
+	{name: "tunnel after a body", pools: []string{"http1"}, needs: upgrades, prepare: postForTunnel, serve: receiveAndTunnel, check: isTunnel},
+	{name: "early answer", pools: allPools, prepare: post, serve: acceptEarly, check: isAccepted},
 }
 
 func askForHead(_ mark, r *http.Request) { r.Method = http.MethodHead }
@@ -84,6 +86,11 @@ func post(m mark, r *http.Request) {
 	r.Body, _ = r.GetBody()
 }
 
+func postForTunnel(m mark, r *http.Request) {
+	post(m, r)
+	askForTunnel(m, r)
+}
+
 func postChunks(m mark, r *http.Request) {
 	post(m, r)
 	r.ContentLength = -1
@@ -114,6 +121,21 @@ func redirectToFile(c call) { c.w.Header().Set("X-Accel-Redirect", fmt.Sprint("/
 func receive(c call) {
 	c.checkUpload(io.ReadAll(c.r.Body))
 	sendWhole(c)
+}
+
+func acceptEarly(c call) {
+	_ = http.NewResponseController(c.w).EnableFullDuplex() // only HTTP/1 needs it
+	c.w.Header().Set("Content-Length", fmt.Sprint(len(c.text())))
+	c.w.WriteHeader(http.StatusAccepted)
+	fmt.Fprint(c.w, c.text())
+	c.w.(http.Flusher).Flush()
+
+	c.checkUpload(io.ReadAll(c.r.Body))
+}
+
+func receiveAndTunnel(c call) {
+	c.checkUpload(io.ReadAll(c.r.Body))
+	tunnel(c)
 }
 
 func echoTrailer(c call) {
@@ -150,6 +172,10 @@ func is(r *http.Response, status int, got, want []byte) error {
 
 func isWhole(m mark, r *http.Response, body []byte) error {
 	return is(r, http.StatusOK, body, m.download())
+}
+
+func isAccepted(m mark, r *http.Response, body []byte) error {
+	return is(r, http.StatusAccepted, body, []byte(m.text()))
 }
 
 func isTunnel(m mark, r *http.Response, body []byte) error {

@@ -95,6 +95,9 @@ func TestTranslations(t *testing.T) {
 		{"set-src and a guard", "http-request deny unless { src 192.0.2.9 }\nhttp-request set-src hdr(x-forwarded-for)" + s, "REFUSED|!trusted"},
 		{"cache", "http-request cache-use c\nhttp-response cache-store c" + s + "\ncache c\ntotal-max-size 99", "cache_size 99M|no_store \"{header.Authorization}\""},
 		{"FastCGI", "use-fcgi-app f" + s + "proto fcgi\nfcgi-app f\ndocroot /www\nindex i.php", "protocol fastcgi|fastcgi /www|index i.php"},
+		{"dialog with a greeting", "option tcp-check\ntcp-check expect string 220\ntcp-check send QUIT" + s + "check", "REFUSED"},
+		{"two methods", "option httpchk\nhttp-check connect\nhttp-check send meth GET\nhttp-check connect" + s + "check", "REFUSED|check_request GET"},
+		{"header timeout", "timeout client 5m" + s, "header_timeout 5min"},
 		{"log", "log stdout local0\nlog-format %ci:%ST:%tsc" + s, "{client_ip}:{status}:-"},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -102,6 +102,18 @@ func TestTranslations(t *testing.T) {
 		{"satisfy any", in("satisfy any; allow 192.0.2.7; deny all; auth_basic a; auth_basic_user_file /u;"), "source 192.0.2.7"},
 		{"answer of auth_request", in("auth_request /b; auth_request_set $u $upstream_http_u; proxy_set_header U $u;" + pass), "{auth.u}"},
 		{"cache", in("proxy_cache c; proxy_cache_valid 1m; proxy_no_cache $arg_a;" + pass), `lifetime 1min 200 301 302 no_store "{query.a}"`},
+		{
+			"cache after a rewrite", "server { set $v $arg_a; rewrite ^/b /a; location / { proxy_cache c; proxy_no_cache $v;" + pass + "} }",
+			`no_store "{query.a}" "{map.rewritten}"`,
+		},
+		{"variable that is set again", "server { location /a { set $v 1; try_files $uri @b; } location @b { set $v 2; return 200 $v; } }", "text 2"},
+		{"delay", zones + in("limit_req zone=r burst=5 delay=2;"), "burst 3 queue 3"},
+		{
+			"limit_conn of a server", "limit_conn_zone $remote_addr zone=c:1m; limit_conn c 1; server { limit_conn c 9; }",
+			"max_client_requests 9 zone c",
+		},
+		{"inherited limit_conn", "limit_conn_zone $remote_addr zone=c:1m; limit_conn c 1; server { }", "max_client_requests 1 zone c"},
+		{"longest timeout", "client_header_timeout 5m; server { client_header_timeout 1s; }", "header_timeout 5min"},
 		{"expires from a map", "map $uri $e { /a 1m; }" + in("expires $e;"), "max-age=60"},
 		{"log format", "log_format f '$status $pid'; access_log /dev/stdout f;" + in(""), `access_log - format "{status} -"`},
 		{
@@ -123,6 +135,8 @@ func TestDoubtfulLinesClose(t *testing.T) {
 		"repeated slashes":       "merge_slashes off;",
 		"lookbehind":             "location ~ ^/a(?<!b) { }",
 		"value before a rewrite": "set $v $uri; rewrite ^/a /b; location / { if ($v = /a) { return 403; } }",
+		"value for a label":      "set $v 0; location /a { set $v 1; try_files $uri @b; } location @b { if ($v) { return 403; } }",
+		"value for a rewrite":    "set $v 0; location /a { set $v 1; rewrite ^ /b; } location /b { if ($v) { return 403; } }",
 		"variable from a file":   "if (-f /w/a) { set $v 1; }",
 		"host from the client":   "location / { proxy_pass http://$host; }",
 	} {
