@@ -19,6 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/tier"
 )
 
 // queuedSize is more than a client's socket takes unread, and less than both sockets take together.
@@ -31,9 +32,7 @@ type queuedDownload struct {
 	clients        int
 }
 
-func TestEndingProcessLosesNoQueuedByte(t *testing.T) {
-	t.Parallel() // it waits for the grace
-
+func queuedDownloads() []queuedDownload {
 	const (
 		wideStreams    = "\x00\x00\x06\x04\x00\x00\x00\x00\x00\x00\x04\x10\x00\x00\x00"
 		wideConnection = "\x00\x00\x04\x08\x00\x00\x00\x00\x00\x10\x00\x00\x00"
@@ -41,18 +40,37 @@ func TestEndingProcessLosesNoQueuedByte(t *testing.T) {
 	)
 	stream := http2 + wideStreams + wideConnection + slowStream(1)
 
-	for _, row := range []queuedDownload{
+	return []queuedDownload{
 		{"HTTP2", "http", stream, wideConnection, 1},
 		{"more than can give up their slots", "http", stream, wideConnection, spareFiles/2 + 10},
 		{"a pipelined request", "http", plainGet, plainGet, 1},
 		{"a tunnel", "http", upgrade, "ping", 1},
 		{"a TCP site", "tcp", plainGet, "ping", 1},
-	} {
-		t.Run(row.name, row.run)
 	}
 }
 
-func (d queuedDownload) run(t *testing.T) {
+func TestStopLosesNoQueuedByte(t *testing.T) {
+	t.Parallel() // it waits for the grace
+
+	for _, row := range queuedDownloads() {
+		t.Run(row.name, func(t *testing.T) { row.run(t, "stop") })
+	}
+}
+
+func TestSlowChangesLoseNoQueuedByte(t *testing.T) {
+	tier.Slow(t)
+
+	for _, change := range []string{"reload", "upgrade"} {
+		for _, row := range queuedDownloads() {
+			t.Run(change+"/"+row.name, func(t *testing.T) {
+				t.Parallel() // it waits for the grace
+				row.run(t, change)
+			})
+		}
+	}
+}
+
+func (d queuedDownload) run(t *testing.T, change string) {
 	var served sync.WaitGroup
 	served.Add(d.clients)
 	server := serveTCP(t, func(c net.Conn) {
@@ -60,7 +78,8 @@ func (d queuedDownload) run(t *testing.T) {
 		sendQueued(c)
 	})
 
-	f := start(t, block("pool p", server)+block("site *", "pool p;mode "+d.mode+";listen "+freePort(t)))
+	blocks := block("pool p", server) + block("site *", "pool p;mode "+d.mode+";listen "+freePort(t))
+	f := start(t, blocks)
 	pid := f.upgrade() // so that its sockets end with a process
 	<-f.ended
 
@@ -78,7 +97,15 @@ func (d queuedDownload) run(t *testing.T) {
 		f.awaitHalfClosed(d.clients)
 	}
 
-	must.NoError(t, unix.Kill(pid, unix.SIGTERM))
+	switch change {
+	case "stop":
+		must.NoError(t, unix.Kill(pid, unix.SIGTERM))
+	case "reload":
+		f.reload(blocks + block("proxy", "header_timeout 1m")) // that replaces the front
+	case "upgrade":
+		f.upgrade()
+	}
+
 	f.awaitHalfClosed(d.clients)
 
 	// A proxy that does not wait for its clients gets time to end.
@@ -95,9 +122,15 @@ func (d queuedDownload) run(t *testing.T) {
 		}
 	}
 
-	must.Eventually(t, "the proxy ends", func() bool {
-		return bytes.Contains(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))), []byte(") Z"))
-	})
+	if change != "reload" {
+		must.Eventually(t, "the process ends", func() bool { return hasEnded(pid) })
+	}
+}
+
+// hasEnded reports whether a process is gone, or a zombie.
+func hasEnded(pid int) bool {
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	return err != nil || bytes.Contains(stat, []byte(") Z"))
 }
 
 // sendQueued answers one request with queuedSize bytes.

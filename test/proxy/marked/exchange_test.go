@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"testing/iotest"
+	"time"
 
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -48,6 +49,11 @@ func (m mark) judge(r *http.Response) error {
 	}
 	if got := r.Header.Get("Server-Mark"); got != m.text() && !m.shared {
 		return fmt.Errorf("got status %d with the server's mark %q", r.StatusCode, got)
+	}
+
+	// Meanwhile the sockets fill up, and the proxy reads ahead.
+	if m.pauses {
+		time.Sleep(100 * time.Millisecond)
 	}
 
 	if m.cancels {

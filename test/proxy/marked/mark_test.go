@@ -16,6 +16,7 @@ type mark struct {
 	id      int64
 	pool    string
 	body    int64 // the number of the response's body
+	pauses  bool  // the client waits before it reads the body
 	cancels bool
 	// cancelAt is the share of the body after which a canceling client leaves, from 0 to 1.
 	cancelAt float64
@@ -36,6 +37,7 @@ func random(stream uint64, number int64) *rand.Rand {
 func markOf(id int64) mark {
 	r := random(forMark, id)
 	m := mark{id: id, body: sharedBodies + id, cancels: r.IntN(20) == 0, cancelAt: r.Float64()}
+	m.pauses = r.IntN(20) == 0
 
 	allowed := clientOf(id).features
 	for m.kind == nil || m.needs&^allowed != 0 {
