@@ -2,6 +2,7 @@ package cache
 
 import (
 	"container/list"
+	"errors"
 	"net/http"
 	"net/textproto"
 	"slices"
@@ -178,7 +179,7 @@ func accelLifetime(h message.Header, now time.Time) time.Duration {
 	for value := range h.Values(model.AccelExpires) {
 		text, absolute := strings.CutPrefix(value, "@")
 		seconds, err := strconv.ParseUint(text, 10, 33)
-		if err != nil {
+		if errors.Is(err, strconv.ErrSyntax) { // on overflow, seconds is the largest
 			continue
 		}
 

@@ -11,7 +11,7 @@ import (
 // part of a file that could be stored, the next request fetches the whole file.
 func (f *fetch) usePart(e *entry) {
 	var first, last, size int64
-	_, err := fmt.Sscanf(e.header.Get("Content-Range"), "bytes %d-%d/%d", &first, &last, &size)
+	_, err := fmt.Sscanf(e.header.Get("Content-Range"), "bytes %d-%d/%d\n", &first, &last, &size) // nothing may follow
 	if err != nil {
 		return
 	}

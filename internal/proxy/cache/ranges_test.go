@@ -1,6 +1,8 @@
 package cache
 
 import (
+	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -26,6 +28,18 @@ func TestRangesFill(t *testing.T) {
 		r.expect("Range: bytes=0-", "miss 206 film")
 		r.expect("Range: bytes=1-", "hit 206 ilm")
 		r.expect("", "hit 200 film")
+		r.expect("Range: items=0-9", "hit 200 film")
+	})
+
+	run(t, "malformed size", func(r *rig) {
+		r.response += "|Content-Range: bytes 0-0/1,000|Content-Length: 1"
+		r.server = func(w message.ResponseWriter, _ *message.Request) {
+			w.WriteHeader(http.StatusPartialContent)
+			fmt.Fprint(w, "f")
+		}
+
+		r.expect("Range: bytes=0-0", "miss 206 f")
+		r.expect("Range: bytes=0-0", "miss 206 f")
 	})
 
 	run(t, "parts", func(r *rig) {

@@ -3,6 +3,7 @@ package cache
 import (
 	"bytes"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/message"
@@ -132,7 +133,8 @@ func (c *Cache) find(l *lookup) (hit *entry, other, own *fetch) {
 	}
 
 	// A part of a large file must not wait for the whole.
-	fits := !pass && (stored != nil || r.fits(l, visitor))
+	inBytes := strings.HasPrefix(l.Header.Get("Range"), "bytes=")
+	fits := inBytes && !pass && (stored != nil || r.fits(l, visitor))
 	l.partial = hasPrecondition(l.Header) || l.Header.Has("Range") && !fits
 
 	// A response that always needs validation serves no waiter.

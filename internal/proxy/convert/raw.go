@@ -7,10 +7,15 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-// keepRaw makes the variables of a rule's URLs and JSON text raw, because nginx and HAProxy insert values as they
-// are. Rules may share what their actions point to, so it changes copies.
-func keepRaw(r *model.Rule, maps []model.Map) {
-	scope := route.Scope{Maps: maps, When: r.When}
+// keepMeaning makes a rule mean only what its source says: its conditions get no second meaning, and its URLs and JSON
+// take values as they are. Rules may share what they point to, so it changes copies.
+func keepMeaning(r *model.Rule, site route.Scope) {
+	r.When = slices.Clone(r.When)
+	for i := range r.When {
+		r.When[i] = route.QuoteCondition(r.When[i])
+	}
+
+	scope := site.In(r.When)
 	a := &r.Actions
 	a.Rewrite = scope.RawURL(a.Rewrite)
 	a.Reroute = rawTarget(scope, a.Reroute)

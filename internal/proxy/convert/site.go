@@ -6,6 +6,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
 // Forbidden returns a rule that answers 403.
@@ -26,8 +27,9 @@ func (*Report) SetRules(s *model.Site, rules []model.Rule) {
 		return
 	}
 
+	scope := route.NewScope(s.Maps)
 	for i := range s.Rules {
-		keepRaw(&s.Rules[i], s.Maps)
+		keepMeaning(&s.Rules[i], scope)
 	}
 
 	shareGuards(s)

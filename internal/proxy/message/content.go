@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -26,7 +27,14 @@ func ServeContent(w ResponseWriter, r *Request, modified time.Time, content io.R
 	if header["Content-Type"] == nil {
 		header["Content-Type"] = nil
 	}
-	http.ServeContent(&mapWriter{w, header}, &http.Request{Method: r.Method, Header: r.Header.Map()}, "", modified, content)
+
+	// A range in another unit is ignored (RFC 9110, Section 14.2).
+	request := &http.Request{Method: r.Method, Header: r.Header.Map()}
+	if !strings.HasPrefix(r.Header.Get("Range"), "bytes=") {
+		request.Header.Del("Range")
+	}
+
+	http.ServeContent(&mapWriter{w, header}, request, "", modified, content)
 }
 
 // A mapWriter is a ResponseWriter for net/http.

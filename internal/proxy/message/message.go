@@ -80,11 +80,11 @@ func (r Reason) For(status int) string {
 
 // ParseStatus reads three digits and the text after them. It drops the substatus of IIS, as in "403.4 Forbidden".
 func ParseStatus(text string) (Reason, bool) {
-	code, reason, _ := strings.Cut(text, " ")
-	code, _, _ = strings.Cut(code, ".")
+	reason := strings.TrimLeft(text, "0123456789.")
+	code, _, _ := strings.Cut(text[:len(text)-len(reason)], ".")
 
 	status, err := strconv.Atoi(code)
-	return Reason{status, reason}, err == nil && len(code) == 3 && status >= http.StatusContinue
+	return Reason{status, Trim(reason)}, err == nil && len(code) == 3 && status >= http.StatusContinue
 }
 
 // A Client is a front's end of one request. If it is an io.ReaderFrom, that lets the kernel copy a

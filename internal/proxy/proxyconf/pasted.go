@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/net/http/httpguts"
+
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
@@ -37,7 +39,7 @@ func templatesIn(s *syntax.Statement) []string {
 }
 
 // foreignVariable matches a variable of nginx, HAProxy or Apache.
-var foreignVariable = lazy.Compile(`\$is_args\$args|\$([1-9]|[a-z]\w*)|%\[[^\]]+\]|%ci\b|/\\[1-9]`)
+var foreignVariable = lazy.Compile(`\$is_args\$args|\$([1-9]|[a-z]\w*)|%\[[^\]]+\]|%(ci|cp|ID)\b|[/=]\\[1-9]`)
 
 // ownSpellings has our templates for the variables of other programs.
 var ownSpellings = map[string]string{
@@ -70,6 +72,8 @@ var ownSpellings = map[string]string{
 	"$time_local":                "{time_local}",
 	"$body_bytes_sent":           "{bytes_out}",
 	"%ci":                        "{client_ip}",
+	"%cp":                        "{client_port}",
+	"%ID":                        "{request_id}",
 	"%[src]":                     "{client_ip}",
 	"%[dst_port]":                "{local_port}",
 	"%[path]":                    "{path}",
@@ -95,7 +99,7 @@ func ownSpelling(foreign string) string {
 
 	for prefix, kind := range ownFamilies {
 		name, ok := strings.CutPrefix(strings.TrimSuffix(foreign, ")]"), prefix)
-		if !ok {
+		if !ok || !httpguts.ValidHeaderFieldName(name) {
 			continue
 		}
 		if kind != "cookie" && kind != "query" {
@@ -126,13 +130,13 @@ func warnOfPasted(l *line) {
 }
 
 func warnOfVariables(l *line, word string) {
-	_, reasons := route.RespellHeaders(word)
+	_, reasons := route.RespellVariables(word)
 	for _, reason := range reasons {
 		l.Warn("%s", reason)
 	}
 
 	for _, foreign := range foreignVariable.FindAllString(word, 10) {
-		foreign = strings.TrimPrefix(foreign, "/")
+		foreign = strings.TrimLeft(foreign, "/=")
 		switch own := ownSpelling(foreign); {
 		case !strings.Contains(l.Statement().Text, foreign):
 			// The sign is written as an escape, so it is meant.
@@ -148,7 +152,7 @@ func warnOfVariables(l *line, word string) {
 
 // warnOfCase warns of a map's pattern in another program's syntax.
 func warnOfCase(l *line, m *model.Map, c model.Case) {
-	name, _ := route.RespellHeaders(string(m.Of)) // the map's own line has that warning
+	name, _ := route.RespellVariables(string(m.Of)) // the map's own line has that warning
 	_, reasons := route.Doubts(model.Condition{
 		On:         model.Value,
 		Name:       name,

@@ -3,9 +3,11 @@ package proxyconf
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/proxy/model"
 	"github.com/drover-lvs/drover/internal/proxy/route"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -27,17 +29,22 @@ func TestPasted(t *testing.T) {
 
 		`map a $uri { default 1 }`:                         `write "{clean_path}"`,
 		`map a "{header.A}" { match ~*badbot 1 }`:          "not a regular expression",
-		`map a "{header.User-Agent}" { regex ~*badbot 1 }`: `write "badbot" with ignore_case`,
+		`map a "{header.User-Agent}" { regex ~*badbot 1 }`: `write "badbot", and add ignore_case`,
 		`map a "{header.A}" { match BadBot 1; }`:           "the ; at the end",
 		`map a "{header.A}" { regex (a) "{1}" }`:           "",
 
-		`path /old/* { rewrite "/{1}" }`:                               "{1} is always empty",
-		`path_regex ^/(a) { rewrite "/{2}" }`:                          "{2} is always empty",
-		`path_regex ^/(a) { method GET { rewrite "/?a={1}" } }`:        "",
-		`rewrite "/{1}" | path_regex ^/(a) { header A b }`:             "",
-		`path_regex ^/(a) { reroute @b } | label b { header A "{1}" }`: "",
-		`path_regex ^/a\?b=1 { deny all }`:                             "a path has no query",
-		`cache { bypass "{response.A}" }`:                              "only no_store can use it",
+		`path /old/* { rewrite "/{1}" }`:                                           "{1} is always empty",
+		`path_regex ^/(a) { rewrite "/{2}" }`:                                      "{2} is always empty",
+		`path_regex ^/(a) { method GET { rewrite "/?a={1}" } }`:                    "",
+		`rewrite "/{1}" | path_regex ^/(a) { header A b }`:                         "",
+		`path_regex ^/(a) { reroute @b } | label b { header A "{1}" }`:             "",
+		`path_regex ^/a\?b=1 { deny all }`:                                         "a path has no query",
+		`cache { no_store "{upstream.x_no_cache}" }`:                               "write {upstream.X-No-Cache}",
+		`when "{client_ip}" 192.0.2.0/24 { deny all }`:                             "match a network with source",
+		`} | proxy { client_ip_header X-Real-IP`:                                   "no effect without trusted_proxies",
+		`path /a { status 200 template "{path}" | header Content-Type text/html }`: "not escaped",
+		`when_regex "{header.A}" (.*) { reroute @b } | label b { rewrite "/{1}" }`: "{1:raw} inserts",
+		`cache { bypass "{response.A}" }`:                                          "only no_store can use it",
 
 		`} | proxy { access_log - format json`:       `remove "format"`,
 		`} | proxy { access_log - format "%h %s"`:    "the format has no variable",
@@ -62,7 +69,7 @@ func TestPastedGuards(t *testing.T) {
 		{`path_regex ^admin/`, "/admin/x", `write "^/admin/"`},
 		{`path_regex ^(admin|staff)/`, "/staff/x", `write "^/(admin|staff)/"`},
 		{`path_regex ~^/admin/`, "/admin/x", `write "^/admin/"`},
-		{`path_regex ~*^/admin/`, "/ADMIN/x", "with ignore_case"},
+		{`path_regex ~*^/admin/`, "/ADMIN/x", "add ignore_case"},
 		{`path_regex ~* ^/admin/`, "/ADMIN/x", `write "ignore_case"`},
 		{`path_regex ~ ^/admin/`, "/admin/x", "remove it"},
 		{`path_regex -i ^/admin/`, "/ADMIN/x", `write "ignore_case"`},
@@ -70,14 +77,21 @@ func TestPastedGuards(t *testing.T) {
 		{`path_regex NOT ^/public/`, "/admin/x", `write "not"`},
 		{`path_regex ^/admin/, ^/staff/`, "/admin/x", `write "^/admin/"`},
 		{`path_regex ^/my%20files/`, "/my%20files/x", `write "^/my files/"`},
+		{`path_regex (?i)^admin/`, "/admin/x", `write "(?i)^/admin/"`},
+		{`path_regex /^\/admin/i`, "/ADMIN/x", "the outer slashes"},
+		{`path_regex \.sql$;`, "/a.sql", "its last character"},
+		{`when "{method}" "!=" POST`, "/", `write "not"`},
+		{`when_regex "{method}" ^(get|put)$`, "/", "methods come in capitals"},
+		{`when "{host}" Example.com`, "/", "host names in lower case"},
+		{`when "${uri}" /admin/*`, "/admin/x", "the $ before a brace"},
 		{`path_regex ~$`, "/backup~", ""},
 		{`when "{method}" GET|POST`, "/", "only blanks between"},
-		{`when "{method}" get`, "/", "write GET"},
+		{`when "{method}" get`, "/", "methods come in capitals"},
 		{`when "{method}" = GET`, "/", "remove it"},
 		{`when "{path}" admin/*`, "/admin/x", "write /admin/*"},
 		{`when "{header.User-Agent}" ~*badbot`, "/", "not a regular expression"},
 		{`when_regex "{header.user_agent}" Bot`, "/", "write {header.User-Agent}"},
-		{`when_regex "{cookie.key}" ~secret`, "/", "a value of {cookie.key}: the ~ is part of the expression]"},
+		{`when_regex "{cookie.key}" ~^secret`, "/", "a value of {cookie.key}: the ~ is part of the expression]"},
 	} {
 		t.Run(row.condition, func(t *testing.T) {
 			c, findings, err := Parse("f", "drover { site * { status 204\n"+row.condition+" { deny all }\n} }")
@@ -97,5 +111,24 @@ func TestPastedGuards(t *testing.T) {
 				t.Errorf("%s is open", row.path)
 			}
 		})
+	}
+}
+
+// These expressions look for a tilde or a semicolon, so they get no second meaning. No quoted condition gets one.
+func TestSignsThatAreMeant(t *testing.T) {
+	for _, expression := range []string{`\s|;`, `~|\.bak$`, `\.php\d*;`, `/\w+;`, `~[a-z]+`, `~/`, `~root`, `^http`, `a,`} {
+		c := model.Condition{On: model.Path, Regex: true, Patterns: []string{expression}}
+		if meant, _ := route.Doubts(c); !slices.Equal(meant.Patterns, c.Patterns) {
+			t.Errorf("%s also guards %q", expression, meant.Patterns)
+		}
+	}
+
+	for _, c := range []model.Condition{
+		{On: model.Path, Regex: true, Patterns: []string{"NOT", "^admin/", "~*a", "a%20b", "a$;"}},
+		{On: model.Value, Name: "{path}", Patterns: []string{"admin", "~*a"}},
+	} {
+		if _, reasons := route.Doubts(route.QuoteCondition(c)); reasons != nil {
+			t.Errorf("%q: got %q, want no doubt", c.Patterns, reasons)
+		}
 	}
 }

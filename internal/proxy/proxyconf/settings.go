@@ -1,13 +1,13 @@
 package proxyconf
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/mail"
 	"net/netip"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
@@ -30,8 +30,12 @@ func readSettings(f *file, l *line) error {
 var settingsTable = strict(slices.Concat(logRows, bufferRows, keyword.Table[model.Config]{
 	networksRow("trusted_proxies", "Peers whose X-Forwarded-For, -Proto and -Host are believed. Default: none",
 		func(c *model.Config) *[]netip.Prefix { return &c.TrustedProxies }),
-	keyword.Of("client_ip_header", "NAME", "The header in which these proxies name the client, such as CF-Connecting-IP. Default: X-Forwarded-For",
-		headerName, func(c *model.Config) *string { return &c.ClientIPHeader }),
+	{
+		Name:   "client_ip_header",
+		Values: "NAME",
+		Read:   readClientIPHeader,
+		Help:   "The header in which these proxies name the client, such as CF-Connecting-IP. Default: X-Forwarded-For",
+	},
 	keyword.Of("cache_size", "SIZE", "Memory for all cached responses. Default: 64M", (*line).Size,
 		func(c *model.Config) *int64 { return &c.CacheSize }),
 	keyword.Number("max_connections", "NUMBER", "Client connections that may be open at once. At the limit, the address with the most idle ones loses them first", 1, 1<<24,
@@ -155,7 +159,21 @@ func mailAddress(l *line) (string, error) {
 	return word, err
 }
 
-func headerName(l *line) (string, error) {
-	name, err := l.Text()
-	return name, cmp.Or(err, token(name, "header"))
+func readClientIPHeader(c *model.Config, l *line) (err error) {
+	if c.ClientIPHeader, err = l.Text(); err != nil {
+		return err
+	}
+
+	name := c.ClientIPHeader
+	if token(name, "header") != nil || strings.ContainsAny(name, "$_") || strings.EqualFold(name, "Forwarded") {
+		return fmt.Errorf("%q: expected the name of a header that holds a plain address, such as X-Real-IP", name)
+	}
+
+	l.Later(func() {
+		if c.TrustedProxies == nil {
+			l.Warn("it has no effect without trusted_proxies")
+		}
+	})
+
+	return nil
 }

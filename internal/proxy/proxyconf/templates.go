@@ -14,13 +14,13 @@ import (
 // A templateCheck looks at the templates of a site that has been read, for what one line alone does not show.
 type templateCheck struct {
 	*file
-	site    *model.Site
+	scope   route.Scope
 	carried int // groups that a request may bring along from a reroute
 }
 
 // checkTemplates checks the statements of a site.
 func (f *file) checkTemplates(site *model.Site, statements []syntax.Statement) {
-	c := templateCheck{file: f, site: site}
+	c := templateCheck{file: f, scope: route.NewScope(site.Maps).In(anyGroups(site))}
 	for i := range site.Rules {
 		r := &site.Rules[i]
 		a := route.Merge(site.Default, r.Actions)
@@ -30,6 +30,21 @@ func (f *file) checkTemplates(site *model.Site, statements []syntax.Statement) {
 	}
 
 	c.block(statements, nil)
+}
+
+// anyGroups returns a condition that stands for all whose groups may reach a block without groups of its own.
+func anyGroups(site *model.Site) []model.Condition {
+	all := model.Condition{Regex: true, Patterns: []string{"()"}}
+	for i := range site.Rules {
+		for _, c := range site.Rules[i].When {
+			isNew := !strings.Contains(all.Name, c.Name) && !strings.Contains(c.Name, "{clean_path}")
+			if isNew && route.Groups(c) > 0 {
+				all.Name += c.Name
+			}
+		}
+	}
+
+	return []model.Condition{all}
 }
 
 func groupsOf(when []model.Condition) (most int) {
@@ -53,6 +68,7 @@ func (c *templateCheck) block(statements []syntax.Statement, when []model.Condit
 	for i := range statements {
 		if s := &statements[i]; !isCondition(*s) {
 			c.statement(s, when, max(groups, c.carried))
+			c.warnOfLateType(s, statements)
 		}
 	}
 
@@ -91,9 +107,24 @@ func (c *templateCheck) statement(s *syntax.Statement, when []model.Condition, g
 	}
 }
 
+// warnOfLateType warns of an answer whose type comes from a header line of its block. Only "type" decides on escapes.
+func (c *templateCheck) warnOfLateType(s *syntax.Statement, block []syntax.Statement) {
+	words := s.Values()
+	if s.Keyword() != "status" || len(words) != 3 || words[1] != "template" {
+		return
+	}
+
+	setsType := func(other syntax.Statement) bool {
+		return other.Keyword() == "header" && strings.EqualFold(other.Values()[0], "Content-Type")
+	}
+	if slices.ContainsFunc(block, setsType) {
+		c.warnf(s.At, "status", `its values are not escaped for the type that header sets: add "type MEDIA_TYPE"`)
+	}
+}
+
 // noteEscapes names a template whose values 0.4.0 did not escape.
 func (c *templateCheck) noteEscapes(s *syntax.Statement, text model.Template, when []model.Condition) {
-	scope := route.Scope{Maps: c.site.Maps, When: when}
+	scope := c.scope.In(when)
 	words := s.Values()
 
 	raw := text

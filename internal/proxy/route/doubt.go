@@ -33,11 +33,11 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 	meant.Patterns = nil
 	meant.Networks, reasons = withNetmasks(c.Networks)
 	if c.On == model.Value {
-		meant.Name, reasons = RespellHeaders(c.Name)
+		meant.Name, reasons = RespellVariables(c.Name)
 	}
 
 	for i, word := range words {
-		patterns, reason := respellAny(&meant, word)
+		patterns, reason := respellAny(&meant, word, i == len(words)-1)
 		switch lower := strings.ToLower(word); {
 		case lower == "not" && (word != lower || c.On == model.Host): // hosts come in lower case
 			patterns = nil
@@ -52,6 +52,11 @@ func Doubts(c model.Condition) (meant model.Condition, reasons []string) {
 			patterns = nil
 			reason = `it counts as a value: write "ignore_case"`
 			meant.IgnoreCase = true
+		case i == 0 && (c.Regex || c.On == model.Value) && (word == "!=" || word == "!~" || word == "!~*"):
+			patterns = nil
+			reason = `it counts as a value: write "not"`
+			meant.Not = !meant.Not
+			meant.IgnoreCase = meant.IgnoreCase || word == "!~*"
 		case c.Regex && word == "~*":
 			patterns = nil
 			reason = `it counts as an expression, which matches any text: write "ignore_case"`

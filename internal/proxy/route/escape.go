@@ -87,6 +87,8 @@ func (p part) expandIn(r *Request, c context, raw bool) string {
 		return escapePath(text)
 	case raw || !p.mayBreakOut(c, r.groups.of):
 		return text
+	case c == inQuery && p.variable == "group" && r.groups.isQuery(p.text):
+		return text
 	default:
 		return c.escape(text)
 	}
@@ -101,14 +103,20 @@ func (p part) isDecoded(subject Template) bool {
 	return p.variable == "group" && subject.Uses("clean_path")
 }
 
+// isSetByProxy reports whether a variable has no text of a visitor or a server.
+func (p part) isSetByProxy() bool {
+	switch p.variable {
+	case "cache_status", "client_ip", "client_port", "local_ip", "local_port", "protocol", "request_id", "scheme":
+		return true
+	}
+	return false
+}
+
 // mayBreakOut reports whether a variable could add more than one value in a context. A query is meant to do that.
 func (p part) mayBreakOut(c context, subject Template) bool {
-	switch p.variable {
-	case "", "cache_status", "client_ip", "client_port", "local_ip", "local_port", "protocol", "request_id", "scheme":
-		return false
-	}
-
 	switch {
+	case p.variable == "", p.isSetByProxy() && c != inJSON:
+		return false
 	case c < inURL:
 		return true
 	case c == inURL || p.isDecoded(subject):

@@ -7,17 +7,20 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
+var (
+	whenTeam = []model.Condition{{On: model.Value, Name: "{header.Team}", Regex: true, Patterns: []string{"(.*)"}}}
+	teamMaps = []model.Map{
+		{Name: "team", Of: "{host}", Default: "a=1&b={header.Team}"},
+		{Name: "rest", Of: "{query}", Cases: []model.Case{{Pattern: "(.*)", Regex: true, Value: "?{1}"}}},
+		{Name: "parts", Of: "{uri}", Cases: []model.Case{{Pattern: `(.*)\?(.*)`, Regex: true, Value: "{1}&{2}"}}},
+	}
+)
+
 // TestEscapes also checks that a Scope makes a template raw wherever that changes its text.
 func TestEscapes(t *testing.T) {
 	const asJSON = "application/problem+json"
 
-	scope := Scope{
-		When: []model.Condition{{On: model.Value, Name: "{header.Team}", Regex: true, Patterns: []string{"(.*)"}}},
-		Maps: []model.Map{
-			{Name: "team", Of: "{host}", Default: "a=1&b={header.Team}"},
-			{Name: "rest", Of: "{query}", Cases: []model.Case{{Pattern: "(.*)", Regex: true, Value: "?{1}"}}},
-		},
-	}
+	scope := NewScope(teamMaps).In(whenTeam)
 
 	for _, row := range []struct {
 		text                 model.Template
@@ -30,6 +33,8 @@ func TestEscapes(t *testing.T) {
 		{text: "/?{map.team}", want: "/?a=1&b=R%26D?%20+%3B", raw: "/?a=1&b=R&D?%20+;"},
 		{text: "/{map.rest}&a={path}", want: "/?n=1&s=x%26y&a=/a%26b%22", raw: "/?n=1&s=x%26y&a=/a&b%22"},
 		{text: "/{query_suffix}&a={path}", want: "/?n=1&s=x%26y&a=/a%26b%22", raw: "/?n=1&s=x%26y&a=/a&b%22"},
+		{text: "/?a={map.parts}", want: "/?a=/a%26b%22&n=1&s=x%26y", raw: "/?a=/a&b%22&n=1&s=x%26y"},
+		{text: "{1}{path}", want: "R&D?%20+;/a%26b%22", raw: "R&D?%20+;/a&b%22"},
 		{text: "/teams/{header.Team}", want: "/teams/R&D%3F%20+;", raw: "/teams/R&D?%20+;"},
 		{text: "https://{host}{header.Team}", want: "https://example.comR&D?%20+;"},
 		{text: "/?{query}&a={query.s}&b={clean_path}", want: "/?n=1&s=x%26y&a=x%26y&b=/a%26b%22"},
@@ -39,7 +44,7 @@ func TestEscapes(t *testing.T) {
 		{text: "{clean_path} {clean_path:raw}", mediaType: "text/html", want: `/a&amp;b&#34; /a&b"`},
 	} {
 		t.Run(string(row.text), func(t *testing.T) {
-			if got := expandInScope(scope, row.text, row.mediaType); got != row.want {
+			if got := expandInScope(row.text, row.mediaType); got != row.want {
 				t.Errorf("got %s, want %s", got, row.want)
 			}
 
@@ -51,7 +56,7 @@ func TestEscapes(t *testing.T) {
 			if row.raw == "" && raw != row.text {
 				t.Errorf("got %s, want no :raw", raw)
 			}
-			if got := expandInScope(scope, raw, row.mediaType); row.raw != "" && got != row.raw {
+			if got := expandInScope(raw, row.mediaType); row.raw != "" && got != row.raw {
 				t.Errorf("%s: got %s, want %s", raw, got, row.raw)
 			}
 		})
@@ -59,13 +64,13 @@ func TestEscapes(t *testing.T) {
 }
 
 // expandInScope expands a template as a body, or without a media type as a URL.
-func expandInScope(scope Scope, text model.Template, mediaType string) string {
+func expandInScope(text model.Template, mediaType string) string {
 	actions := model.Actions{Rewrite: text, Answer: &model.Answer{Text: string(text), Expand: true, ContentType: mediaType}}
 	table := must.Get(Compile(&model.Config{Sites: []model.Site{{
 		Hosts:  []string{"*"},
 		Listen: []model.Listener{{}},
-		Maps:   scope.Maps,
-		Rules:  []model.Rule{{When: scope.When, Actions: actions}},
+		Maps:   teamMaps,
+		Rules:  []model.Rule{{When: whenTeam, Actions: actions}},
 	}}}))
 
 	r := must.Get(ParseURL("example.com/a&b%22?n=1&s=x%26y"))

@@ -1,6 +1,7 @@
 package route
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -8,13 +9,41 @@ import (
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
-// A Scope has what the variables of a block's templates may refer to.
+// A Scope has what the variables of a block's templates may refer to. It finds those that are escaped, without a request.
 type Scope struct {
-	Maps []model.Map
-	When []model.Condition
+	maps    []model.Map
+	seen    map[mapUse]partEffect // shared by the blocks of a site
+	subject model.Template        // the text that groups are taken from
 }
 
-// RawURL adds :raw to each variable of a URL's template on which that has an effect.
+type mapUse struct {
+	name    string
+	in      span
+	subject model.Template
+}
+
+type partEffect struct {
+	escaped  bool
+	furthest context
+}
+
+// A span has the contexts that a place in a URL may have. Values can bring a slash or a question mark.
+type span struct{ nearest, furthest context }
+
+// NewScope returns the scope of a site.
+func NewScope(maps []model.Map) Scope { return Scope{maps: maps, seen: map[mapUse]partEffect{}} }
+
+// In returns the scope of a block with these conditions.
+func (s Scope) In(conditions []model.Condition) Scope {
+	for _, c := range conditions {
+		if Groups(c) > 0 {
+			s.subject = model.Template(cmp.Or(c.Name, "{clean_path}"))
+		}
+	}
+	return s
+}
+
+// RawURL adds :raw to each variable of a URL's template on which that may have an effect.
 func (s Scope) RawURL(text model.Template) model.Template { return s.raw(text, inURL) }
 
 // RawJSON is RawURL for a body. It changes nothing unless the media type is JSON.
@@ -26,67 +55,31 @@ func (s Scope) RawJSON(text model.Template, mediaType string) model.Template {
 }
 
 func (s Scope) raw(text model.Template, c context) model.Template {
-	if !strings.Contains(string(text), "{") {
-		return text
-	}
-
-	var subject Template
-	for _, when := range s.When {
-		if Groups(when) == 0 {
-			continue
-		}
-
-		subject = cleanPathTemplate
-		if when.On == model.Value {
-			subject, _ = ParseTemplate(model.Template(when.Name)) // Compile reports the error
-		}
-	}
-
-	m := marker{maps: s.Maps, seen: map[mapUse]mapEffect{}}
-	marked, _ := m.mark(text, c, subject)
+	marked, _ := s.mark(text, span{c, c})
 	return marked
-}
-
-// A marker finds the variables that are escaped, without a request.
-type marker struct {
-	maps []model.Map
-	seen map[mapUse]mapEffect
-}
-
-type mapUse struct {
-	name string
-	in   context
-}
-
-type mapEffect struct {
-	escaped bool
-	end     context
 }
 
 var templateToken = lazy.Compile(`\{\{|\{[^{}]*\}|[^{]+`)
 
 // mark adds :raw to the escaped variables of a template. It also returns the furthest context that the text may reach.
-func (m marker) mark(text model.Template, c context, subject Template) (marked model.Template, end context) {
+func (s Scope) mark(text model.Template, start span) (marked model.Template, furthest context) {
+	subject, _ := ParseTemplate(s.subject) // Compile reports the error
+	here := start
+
 	var literals []byte
 	for _, token := range templateToken.FindAllString(string(text), -1) {
 		t, err := ParseTemplate(model.Template(token))
 		if err != nil {
-			return text, c
+			return text, here.furthest
 		}
 
 		p := t.parts[0]
-		here := c.after(literals)
-		effect := mapEffect{p.mayBreakOut(here, subject), c}
-
+		effect := p.effect(here, subject)
 		switch p.variable {
 		case "":
 			literals = append(literals, p.text...)
-		case "path", "clean_path":
-			literals = append(literals, '/')
-		case "uri", "original_uri", "query_suffix":
-			literals = append(literals, '?')
 		case "map":
-			effect = m.effectOf(mapUse{p.text, here}, subject)
+			effect = s.effectOfMap(mapUse{p.text, here, s.subject})
 		}
 
 		if effect.escaped && !p.raw {
@@ -94,37 +87,52 @@ func (m marker) mark(text model.Template, c context, subject Template) (marked m
 		}
 
 		marked += model.Template(token)
-		c = effect.end
+		here.nearest = start.nearest.after(literals)
+		here.furthest = max(here.furthest, here.nearest, effect.furthest)
 	}
 
-	return marked, c.after(literals)
+	return marked, here.furthest
 }
 
-func (m marker) effectOf(use mapUse, subject Template) mapEffect {
-	if effect, ok := m.seen[use]; ok {
+// effect returns what a part other than a map may do at a place.
+func (p part) effect(at span, subject Template) (e partEffect) {
+	for c := at.nearest; c <= at.furthest; c++ {
+		e.escaped = e.escaped || p.mayBreakOut(c, subject)
+	}
+
+	switch {
+	case at.nearest < inURL || p.variable == "" || p.isSetByProxy():
+	case p.variable == "host", p.variable == "http_host", p.variable == "method":
+	case p.variable == "path", p.isDecoded(subject), p.variable == "group" && subject.Is("path"):
+		e.furthest = inPath
+	default:
+		e.furthest = inQuery
+	}
+
+	return e
+}
+
+func (s Scope) effectOfMap(use mapUse) partEffect {
+	effect, known := s.seen[use]
+	i := slices.IndexFunc(s.maps, func(m model.Map) bool { return m.Name == use.name })
+	if known || i < 0 {
 		return effect
 	}
 
-	effect := mapEffect{end: use.in}
-	m.seen[use] = effect // in case the map uses itself
+	s.seen[use] = effect // in case the map uses itself
 
-	i := slices.IndexFunc(m.maps, func(other model.Map) bool { return other.Name == use.name })
-	if i < 0 {
-		return effect
-	}
-
-	of, _ := ParseTemplate(m.maps[i].Of) // Compile reports the error
-	for _, line := range append([]model.Case{{Value: m.maps[i].Default}}, m.maps[i].Cases...) {
-		groupsOf := subject
+	m := &s.maps[i]
+	for _, line := range append([]model.Case{{Value: m.Default}}, m.Cases...) {
+		inner := s
 		if line.Regex {
-			groupsOf = of
+			inner.subject = m.Of
 		}
 
-		marked, end := m.mark(line.Value, use.in, groupsOf)
+		marked, furthest := inner.mark(line.Value, use.in)
 		effect.escaped = effect.escaped || marked != line.Value
-		effect.end = max(effect.end, end)
+		effect.furthest = max(effect.furthest, furthest)
 	}
 
-	m.seen[use] = effect
+	s.seen[use] = effect
 	return effect
 }

@@ -42,8 +42,24 @@ func compileEither(text string, regex, ignoreCase bool) (pattern, error) {
 
 // groups are the values of {1} to {9}.
 type groups struct {
-	texts []string // the whole match comes first
-	of    Template // the text that they are parts of
+	text    string   // that they are parts of
+	of      Template // which has made the text
+	offsets []int    // two for each group; the whole match comes first
+}
+
+// bounds returns the offsets of the group with a digit as its name. They are equal if it has not matched.
+func (g *groups) bounds(name string) (start, end int) {
+	i := 2 * int(name[0]-'0')
+	if i >= len(g.offsets) || g.offsets[i] < 0 {
+		return 0, 0
+	}
+	return g.offsets[i], g.offsets[i+1]
+}
+
+// isQuery reports whether a group lies in the query of a URI.
+func (g *groups) isQuery(name string) bool {
+	start, _ := g.bounds(name)
+	return (g.of.Is("uri") || g.of.Is("original_uri")) && strings.Contains(g.text[:start], "?")
 }
 
 var cleanPathTemplate = Template{parts: []part{{variable: "clean_path"}}}
@@ -69,12 +85,12 @@ func (r *Request) capture(p *pattern, text string, of Template) bool {
 		return p.match(text)
 	}
 
-	texts := p.regex.FindStringSubmatch(text)
-	if texts != nil {
-		r.groups = groups{texts, of}
+	offsets := p.regex.FindStringSubmatchIndex(text)
+	if offsets != nil {
+		r.groups = groups{text, of, offsets}
 	}
 
-	return texts != nil
+	return offsets != nil
 }
 
 // capture keeps the groups of a rule that holds.

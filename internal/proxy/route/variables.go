@@ -33,10 +33,8 @@ func (p part) expand(r *Request) string {
 	case "forwarded_for":
 		return r.ForwardedFor
 	case "group":
-		if n := int(p.text[0] - '0'); n < len(r.groups.texts) {
-			return r.groups.texts[n]
-		}
-		return ""
+		start, end := r.groups.bounds(p.text)
+		return r.groups.text[start:end]
 	case "header":
 		return r.headerValue(p.text, p.reading)
 	case "host":

@@ -191,7 +191,7 @@ func (s *scope) header(name string) model.Template {
 
 	value := model.Template("{header." + spelled + ":first}")
 	twin := "{header." + name + ":first}"
-	_, unusual := route.RespellHeaders(twin)
+	_, unusual := route.RespellVariables(twin)
 	if spelled == name || unusual != nil || s.at == nil || !s.at.settings.takesUnderscores() {
 		return value
 	}
