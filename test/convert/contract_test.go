@@ -61,6 +61,8 @@ func TestContract(t *testing.T) {
 		"redirect with a malformed length": {answer: plainOK + toFile + "Content-Length: ||"},
 		"redirect with a cache":            {directives: cached, answer: plainOK + toFile + "Content-Length: 12||"},
 		"redirect to a missing file":       {answer: plainOK + "X-Accel-Redirect: /inner/missing|Set-Cookie: a=1||"},
+		"redirect with an empty type":      {answer: plainOK + toFile + "Content-Type: ||"},
+		"redirect with two types":          {answer: plainOK + toFile + "Content-Type: a/a|Content-Type: b/b||"},
 		"redirect upwards":                 {answer: plainOK + "X-Accel-Redirect: /inner/../users||"},
 		"redirect to a server":             {answer: plainOK + "X-Accel-Redirect: /store/x?a=1|" + download + "|"},
 		"redirect to a label":              {answer: plainOK + "X-Accel-Redirect: @store|" + download + "|"},
@@ -81,6 +83,7 @@ func TestContract(t *testing.T) {
 		"has expired":            {directives: cached, answer: plainOK + "X-Accel-Expires: @1|" + ending},
 		"expires is ignored":     {directives: cached + "proxy_ignore_headers X-Accel-Expires;", answer: plainOK + "X-Accel-Expires: 0|" + ending},
 		"header forbids storing": {directives: cached + "proxy_no_cache $upstream_http_x_app;", answer: plainOK + "X-App: 1|" + ending},
+		"first line counts":      {directives: cached + "proxy_no_cache $personal;", answer: plainOK + "X_App: 1|X-App: 2|" + ending},
 		"map allows storing":     {directives: cached + "proxy_no_cache $personal;", answer: plainOK + "X-App: 1|" + ending},
 	}
 

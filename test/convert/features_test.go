@@ -28,6 +28,7 @@ var answerFeatures = map[string]feature{
 var nginxFeatures = map[string]feature{
 	"cache":           {caches: true},
 	"expires":         {caches: true, headers: "X-Accel-Expires: 0|"},
+	"late lifetime":   {caches: true, headers: "Cache-Control: no-cache|X-Accel-Expires: 600|"},
 	"expired":         {caches: true, headers: "X-Accel-Expires: @1|"},
 	"personal header": {caches: true, app: "proxy_no_cache $upstream_http_x_personal;", headers: "X-Personal: 1|"},
 	"personal map": {

@@ -21,17 +21,22 @@ func TestLikeTheSource(t *testing.T) {
 	}
 
 	cookies := withHeaders("", "Cookie: a=bad", "Cookie: A=bad", "Cookie: b=1, a=bad", "Cookie: a=bad,1", "Cookie: a=1,bad",
-		`Cookie: a="bad"`, `Cookie: a="1,bad"`, "Cookie: a=1|Cookie: a=BAD", "Cookie: ba=bad")
+		`Cookie: a="bad"`, `Cookie: a="1,bad"`, "Cookie: a=1|Cookie: a=BAD", "Cookie: ba=bad", `Cookie: a="1"; b=bad`)
 	repeated := withHeaders("", "X-B: 1", "X-B: 2|X-B: 1", "X-B: 1|X-B: 2", "X-B: 1, 2", "X_B: 1")
 
 	runTrials(t, map[string]trial{
-		"nginx's cookie":   nginx("", "if ($cookie_a = bad) { return 403; }", cookies),
-		"HAProxy's cookie": haproxy("http-request deny if { cook(a) bad }", cookies),
-		"part of a cookie": haproxy("http-request deny if { cook_sub(a) -i bad }", cookies),
-		"needed header":    nginx("", "if ($http_x_b != 1) { return 403; }", repeated),
-		"header in a map":  nginx("map $http_x_b $bad { 1 1; }", "underscores_in_headers on; if ($bad) { return 403; }", repeated),
-		"last value":       haproxy("http-request set-header X-A %[req.hdr(x-b)] if { req.hdr(x-b) -m found }", repeated),
-		"raw value":        nginx("", "rewrite ^ /?team=$http_x_b;", withHeaders("X-B: R&D")),
+		"nginx's cookie":                  nginx("", "if ($cookie_a = bad) { return 403; }", cookies),
+		"HAProxy's cookie":                haproxy("http-request deny if { cook(a) bad }", cookies),
+		"part of a cookie":                haproxy("http-request deny if { cook_sub(a) -i bad }", cookies),
+		"needed header":                   nginx("", "if ($http_x_b != 1) { return 403; }", repeated),
+		"header in a map":                 nginx("map $http_x_b $bad { 1 1; }", "underscores_in_headers on; if ($bad) { return 403; }", repeated),
+		"last value":                      haproxy("http-request set-header X-A %[req.hdr(x-b)] if { req.hdr(x-b) -m found }", repeated),
+		"one line for the server":         nginx("", "proxy_set_header X-B $http_x_b;", repeated),
+		"fixed value":                     nginx("", "set $bad 1; if ($bad) { return 403; }", withHeaders("")),
+		"expression that matches nothing": nginx("", "location ~ ^(ab|)$ { deny all; }", withHeaders("")),
+		"one limit for a request": nginx("limit_req_zone $remote_addr zone=a:1m rate=1r/m; limit_req_zone $remote_addr zone=b:1m rate=1r/m;",
+			"limit_req zone=a; location = / { limit_req zone=b burst=9 nodelay; root /none; try_files /x /x; }", repeated),
+		"raw value": nginx("", "rewrite ^ /?team=$http_x_b;", withHeaders("X-B: R&D")),
 		"final dot": nginx("map $http_x_b $bad { hostnames; .a.example 1; }", "if ($bad) { return 403; }",
 			withHeaders("X-B: a.example.", "X-B: b.a.example.", "X-B: a.example", "X-B: b.example.")),
 		"Cloudflare": nginx("", "set_real_ip_from 127.0.0.2; real_ip_header CF-Connecting-IP; allow 192.0.2.7; deny all;",
@@ -58,7 +63,11 @@ func TestLikeTheSource(t *testing.T) {
 			withHeaders("", "Authorization: "+logins["Authorization"]["ann"]),
 		},
 
-		"default check":      check("option httpchk /health"),
+		"default check": check("option httpchk /health"),
+		"check of a slow body": {
+			"haproxy", haproxyWith("option httpchk GET /health\nserver s 127.0.0.1:9001 check inter " + brief.String() + "\n"),
+			checkup{[]string{"stall in the body"}},
+		},
 		"HEAD check":         check("option httpchk HEAD /health"),
 		"check with headers": check("option httpchk\nhttp-check send meth POST uri /health ver HTTP/1.1 hdr Host a hdr Accept text/plain"),
 	})

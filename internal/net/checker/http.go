@@ -145,7 +145,7 @@ func (c *Check) get(ctx context.Context, u *URL) (status int, b body, err error)
 func (c *Check) readBody(r *bufio.Reader, h *head, s *stream, u *URL, abort func()) (b body, err error) {
 	whole := false
 	switch {
-	case !h.hasBody(), c.HTTP.Request != nil && c.HTTP.Request.Method == "HEAD":
+	case !h.hasBody(), c.HTTP.Request.skipsBody(u):
 		return body{forms: []form{*newForm()}}, nil
 	case h.chunked:
 		b, whole = readChunks(r)
@@ -196,6 +196,11 @@ func (c *Check) request(u *URL) string {
 	}
 
 	return "GET " + u.Path + " HTTP/" + version + "\r\nUser-Agent: KeepAliveClient\r\n" + connection + "Host: " + host + "\r\n\r\n"
+}
+
+// skipsBody reports whether the status alone decides, as in HAProxy. r may be nil.
+func (r *Request) skipsBody(u *URL) bool {
+	return r != nil && (r.Method == "HEAD" || u.Regex == nil && u.Digest == "")
 }
 
 // text returns the request's lines, without the empty one at its end.

@@ -29,6 +29,7 @@ func parseDirectives(h message.Header, header string) directives {
 			item, line = cutItem(line)
 			name, value, _ := strings.Cut(item, "=")
 			d.set(strings.ToLower(strings.TrimSpace(name)), value)
+			d.setLaterLifetimes(item)
 		}
 	}
 
@@ -60,6 +61,19 @@ func (d *directives) set(name, value string) {
 		d.private = d.private || strings.Contains(item, "private")
 		d.noStore = d.noStore || strings.Contains(item, "no-store")
 		d.noCache = d.noCache || strings.Contains(item, "no-cache")
+	}
+}
+
+// setLaterLifetimes finds a lifetime after a semicolon or a blank, as in "public; max-age=0".
+func (d *directives) setLaterLifetimes(item string) {
+	if strings.Contains(item, `"`) || !strings.ContainsAny(item, "; ") {
+		return
+	}
+
+	for word := range strings.FieldsSeq(strings.ToLower(strings.ReplaceAll(item, ";", " "))) {
+		if name, value, ok := strings.Cut(word, "="); ok && (name == "max-age" || name == "s-maxage") {
+			d.set(name, value)
+		}
 	}
 }
 

@@ -59,7 +59,7 @@ func (f *fill) WriteHeader(status int) {
 	e.status = status
 	e.reason = message.Reason{Status: status, Text: strings.Clone(f.reason.Text)}
 	e.header = f.Header().Clone()
-	if status == http.StatusPartialContent {
+	if status == http.StatusPartialContent && f.Request.Header.Has("Range") {
 		f.usePart(e)
 	}
 

@@ -72,18 +72,19 @@ func (e *entry) describe(r *Request, sent time.Time) bool {
 	}
 
 	lifetime := statedLifetime(e.header, d, date)
-	switch own := accelLifetime(e.header, now); {
-	case own == unset || slices.Contains(r.Actions.AccelIgnore, model.AccelExpires):
-	case own == 0:
-		return false
-	case r.Actions.Obeys(model.AccelExpires):
-		lifetime = e.age(now) + own
-	}
-
 	static := e.status == http.StatusOK && isStatic(e.header.Get("Content-Type"))
 	e.audience = audienceOf(d, lifetime, static)
 	if r.identity() > e.audience {
 		return false
+	}
+
+	// X-Accel-Expires says how long a response is kept, and not who may get it.
+	switch own := accelLifetime(e.header, now); {
+	case own == unset || slices.Contains(r.Actions.AccelIgnore, model.AccelExpires):
+	case own == 0:
+		return false
+	case r.Actions.Obeys(model.AccelExpires) && (lifetime != 0 || accelComesFirst(e.header)):
+		lifetime = e.age(now) + own
 	}
 
 	if lifetime == unset {
@@ -193,6 +194,13 @@ func accelLifetime(h message.Header, now time.Time) time.Duration {
 	}
 
 	return lifetime
+}
+
+// accelComesFirst reports whether X-Accel-Expires precedes the other headers with a lifetime. Only then does nginx 1.22
+// store a response that these leave no time.
+func accelComesFirst(h message.Header) bool {
+	i := slices.IndexFunc(h, func(f message.Field) bool { return f.Name == model.AccelExpires })
+	return i >= 0 && !h[:i].Has("Cache-Control") && !h[:i].Has("Expires")
 }
 
 // statedAge returns the Age header. A malformed one makes the response stale.

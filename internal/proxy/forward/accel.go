@@ -87,6 +87,13 @@ func (x *exchange) followAccel(status int, h *message.Header) bool {
 		d.asGET = true
 	}
 
+	// Applications send an empty type, so that the file's own counts.
+	if types := slices.Collect(h.Values("Content-Type")); len(types) > 0 && types[len(types)-1] != "" {
+		h.Set("Content-Type", types[len(types)-1])
+	} else {
+		h.Del("Content-Type")
+	}
+
 	d.byServer = true
 	d.inherit(h, "Content-Type", "Content-Disposition", "Set-Cookie", "Cache-Control", "Expires", "Accept-Ranges")
 

@@ -59,6 +59,7 @@ func (o *origin) Fetch(w message.ResponseWriter, r *message.Request) { (*exchang
 func (o *origin) Failed() bool { return o.out.own }
 
 func (o *origin) Recover() {
+	o.attempt.recovered = true
 	o.out.own = false
 	o.detour.failing = false
 	o.out.cookie = ""

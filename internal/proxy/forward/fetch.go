@@ -25,12 +25,13 @@ type attempt struct {
 	next    *upstream.Server // holds a slot for the following attempt
 	script  scriptBody       // only for FastCGI
 
-	outcome  upstream.Outcome
-	received bool        // the server has sent something
-	released bool        // the server's slot is free
-	reused   bool        // the connection has carried a request before
-	reported bool        // passive health has the result
-	hang     *time.Timer // nil without a hang time
+	outcome   upstream.Outcome
+	received  bool        // the server has sent something
+	released  bool        // the server's slot is free
+	reused    bool        // the connection has carried a request before
+	reported  bool        // passive health has the result
+	recovered bool        // a stale response stands in
+	hang      *time.Timer // nil without a hang time
 
 	repeats      int // earlier attempts that reached a server
 	revisited    int // servers of pick.Tried that pickEarlier has taken

@@ -5,7 +5,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/proxy/model"
 )
@@ -32,5 +34,35 @@ func TestPageThatLinksToAScript(t *testing.T) {
 		r.pool.Protocol = protocol
 		_, err := New(Options{}).Prepare(&r.config)
 		r.check("refused with "+string(protocol), strings.Contains(fmt.Sprint(err), "whose source would be sent"), refused)
+	}
+}
+
+// An error page would need no body, but something else may become of the response.
+func TestUnreadableError(t *testing.T) {
+	for _, framing := range []string{"Content-Length: 1|Content-Length: 2||", "Content-Length: 9||"} {
+		inMemory(t, framing, func(r *rig) {
+			r.config.CacheSize = 1 << 20
+			r.site.Default.Cache = &model.Cache{TTL: time.Second, StaleOnError: time.Hour, StaleStatuses: []int{500}}
+			r.site.Default.ErrorPages = []model.ErrorPage{{Statuses: []int{500}, Intercept: true, Redirect: "{header.Back}"}}
+
+			var visits atomic.Int32
+			r.addRawServer(func(w *wire) {
+				w.head()
+				if visits.Add(1) == 1 {
+					w.send("HTTP/1.0 200 OK||old")
+				} else {
+					w.send("HTTP/1.1 500 Broken|" + framing)
+				}
+			})
+
+			r.get("/")
+			<-r.records
+			time.Sleep(time.Minute)
+			r.check("stale body", r.get("/").body, "old")
+			<-r.records
+
+			r.check("the response is cut", r.get("/other").err != nil, true)
+			r.check("the record has the reason", (<-r.records).Err != nil, true)
+		})
 	}
 }

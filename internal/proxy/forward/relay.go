@@ -41,8 +41,8 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 	defer f.close()
 
 	w.WriteHeader(status)
-	if x.out.replaced {
-		// An error page or a detour has replaced the response, and the cache stores no such response.
+	if x.out.replaced || x.attempt.recovered {
+		// An error page, a detour or a stale response has taken its place, and the cache stores no such response.
 		return
 	}
 

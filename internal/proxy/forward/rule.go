@@ -110,8 +110,9 @@ func (x *exchange) passGuards(steps []route.GuardStep) bool {
 // withinLimits reports whether the request is within its rate limits. Each limit counts the request
 // only once, however often it is rerouted.
 func (x *exchange) withinLimits(limits []*route.Limit) bool {
+	countedBefore := len(x.limits) > 0
 	for _, limit := range limits {
-		if slices.Contains(x.limits, limit.Key) {
+		if limit.Once && countedBefore || slices.Contains(x.limits, limit.Key) {
 			continue
 		}
 

@@ -49,6 +49,7 @@ func (c *Conn) ReadResponse(method string, h *message.Header, text *message.Text
 	status := reason.Status
 	length, chunked, err := framing(h, http11)
 	if err != nil {
+		c.Body = message.BrokenBody(err)
 		return Response{reason, -1}, FramingError{err}
 	}
 

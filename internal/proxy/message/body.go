@@ -38,6 +38,9 @@ const (
 	nothing
 )
 
+// BrokenBody returns a Body whose reads fail.
+func BrokenBody(err error) Body { return Body{Left: -1, err: err} }
+
 // Ended reports whether the whole body was read.
 func (b *Body) Ended() bool { return b.Left == 0 && (!b.Chunked || b.next == nothing) }
 

@@ -73,6 +73,7 @@ type Limit struct {
 	Per      time.Duration
 	Burst    int    // requests that may come at once; 0 means Requests
 	Queue    int    // further requests that wait for their turn
+	Once     bool   // it skips a request that a limit has counted before a reroute
 	Zone     string // limits with the same zone and rate count together; empty for none
 }
 

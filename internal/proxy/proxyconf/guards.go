@@ -17,7 +17,7 @@ var guardRows = slices.Concat(keyword.Table[block]{
 	networksRow("deny", "These clients get 403, even if `allow` has them. `all` is everyone", func(b *block) *[]netip.Prefix {
 		return &b.Guards.Deny
 	}),
-	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER] [queue NUMBER] [zone NAME]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429; with `queue`, so many wait for their turn. Limits with the same zone and rate count together", Read: readLimit},
+	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER] [queue NUMBER] [zone NAME] [once]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429; with `queue`, so many wait for their turn. Limits with the same zone and rate count together. `once` skips a request that a limit has counted before a reroute", Read: readLimit},
 	{Name: "max_body", Values: "SIZE", Help: "Larger requests get 413. A block's size replaces the site's; of several blocks, the smallest counts", Read: readMaxBody},
 	keyword.Of("exclusive", "[on|off]", "Keeps the block's guards away from the requests that an earlier block matches, as nginx's locations do", (*line).Switch,
 		func(b *block) *bool { return &b.Guards.Exclusive }),
@@ -30,6 +30,9 @@ func readLimit(b *block, l *line) (err error) {
 	const usage = "a rate such as 5/s or 100/10min, and optionally burst NUMBER"
 	words := l.Statement().Values()
 	limit := &model.Limit{}
+	if n := len(words); n%2 == 0 { // the other options are pairs
+		words, limit.Once = cutLastWord(words, "once")
+	}
 	if n := len(words); n > 2 && words[n-2] == "zone" {
 		words, limit.Zone = words[:n-2], words[n-1]
 	}

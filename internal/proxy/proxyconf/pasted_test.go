@@ -39,7 +39,7 @@ func TestPasted(t *testing.T) {
 		`rewrite "/{1}" | path_regex ^/(a) { header A b }`:                         "",
 		`path_regex ^/(a) { reroute @b } | label b { header A "{1}" }`:             "",
 		`path_regex ^/a\?b=1 { deny all }`:                                         "a path has no query",
-		`cache { no_store "{upstream.x_no_cache}" }`:                               "write {upstream.X-No-Cache}",
+		`cache { no_store "{response.x_no_cache}" }`:                               "write {response.X-No-Cache}",
 		`when "{client_ip}" 192.0.2.0/24 { deny all }`:                             "match a network with source",
 		`} | proxy { client_ip_header X-Real-IP`:                                   "no effect without trusted_proxies",
 		`path /a { status 200 template "{path}" | header Content-Type text/html }`: "not escaped",

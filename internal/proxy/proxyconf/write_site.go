@@ -86,7 +86,8 @@ func (p *printer) guards(g *model.Guards) {
 		}
 		words := appendIf([]string{fmt.Sprintf("%d/%s", l.Requests, period)}, l.Burst != 0, "burst", strconv.Itoa(l.Burst))
 		words = appendIf(words, l.Queue != 0, "queue", strconv.Itoa(l.Queue))
-		p.line("limit", appendIf(words, l.Zone != "", "zone", l.Zone)...)
+		words = appendIf(words, l.Zone != "", "zone", l.Zone)
+		p.line("limit", appendIf(words, l.Once, "once")...)
 	}
 
 	p.lineIf(g.MaxBody != 0, "max_body", FormatSize(g.MaxBody))

@@ -152,7 +152,7 @@ func QuoteCondition(c model.Condition) model.Condition {
 // cgiHeader matches a variable for a header that is named as in nginx or CGI. Other names of request headers may
 // really have underscores.
 var cgiHeader = lazy.Compile(`(?i:\{header\.(http_\w+|user_agent|x_forwarded_\w+|x_real_ip|(content|accept)_\w+))|` +
-	`\{(response|upstream|previous|auth)\.[a-z\d]+_\w+`)
+	`\{(response|auth)\.[a-z\d]+_\w+`)
 
 // RespellVariables returns a template with its variables as they are likely meant, and a reason for each change.
 func RespellVariables(template string) (meant string, reasons []string) {

@@ -61,7 +61,7 @@ func (p part) expand(r *Request) string {
 	case "path_info":
 		return r.Script.PathInfo
 	case "previous":
-		return oneLine(r.PreviousHeader, p.text)
+		return serverValue(r.PreviousHeader, p.text)
 	case "protocol":
 		return r.Protocol
 	case "query":
@@ -89,7 +89,7 @@ func (p part) expand(r *Request) string {
 	case "sni":
 		return r.SNI
 	case "upstream":
-		return oneLine(r.UpstreamHeader, p.text)
+		return serverValue(r.UpstreamHeader, p.text)
 	case "uri":
 		return r.uri()
 	case "user":
@@ -145,6 +145,18 @@ func oneLine(h message.Header, name string) string {
 		return h.Get(name)
 	}
 	return h.Join(name, ", ")
+}
+
+// serverValue finds a server's header as nginx does: it takes the first line, and reads an underscore as a hyphen.
+func serverValue(h message.Header, name string) string {
+	name = strings.ReplaceAll(name, "_", "-")
+	for i := range h {
+		if message.IsWord(strings.ReplaceAll(h[i].Name, "_", "-"), name) {
+			return h[i].Value
+		}
+	}
+
+	return ""
 }
 
 // MoreCookies returns the cookies after the first, if the template is {auth.Set-Cookie}.

@@ -42,6 +42,8 @@ func (p *probe) addHeader(name, value string) error {
 	switch {
 	case !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) || strings.Contains(value, "%"):
 		return errors.New("expected a header without variables")
+	case strings.EqualFold(name, "Upgrade"):
+		return errors.New("the proxy's check can't switch protocols")
 	case strings.EqualFold(name, "Host"):
 		p.web.VirtualHost = value
 	case !has("connection content-length transfer-encoding", strings.ToLower(name)): // the check ends its request itself
@@ -164,6 +166,11 @@ func (p *probe) asHTTP(check *checker.Check, option *probe) {
 		url.Status = []checker.StatusRange{{From: 100, To: 599}}
 	}
 
+	headers := p.request.Headers
+	if headers == nil {
+		headers = option.request.Headers
+	}
+
 	check.Kind = checker.KindHTTP
 	check.HTTP = &checker.HTTP{
 		URLs:        []checker.URL{url},
@@ -171,7 +178,7 @@ func (p *probe) asHTTP(check *checker.Check, option *probe) {
 		VirtualHost: cmp.Or(p.web.VirtualHost, option.web.VirtualHost),
 		Request: &checker.Request{
 			Method:  cmp.Or(p.request.Method, option.request.Method, "OPTIONS"),
-			Headers: slices.Concat(option.request.Headers, p.request.Headers),
+			Headers: headers,
 		},
 	}
 

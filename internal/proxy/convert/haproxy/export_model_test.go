@@ -21,7 +21,7 @@ var needless = map[string]string{
 	"Maps FastCGI Queue HashOn Certificates Networks Name Zone Found Leaving": "they count only with another field",
 	"Default.Redirect Default.Answer Default.Files":                           "the site has a pool, and a rule has these in its turn",
 	"NoRetryBudget": "HAProxy has no budget",
-	"ClientZone AccelIgnore RewriteForServer": "they count only with a keyword that the export reports",
+	"ClientZone AccelIgnore RewriteForServer Once": "they count only with a keyword that the export reports",
 	"Checks": "they are the director's, and no part of the model",
 }
 

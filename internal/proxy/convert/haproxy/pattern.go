@@ -89,11 +89,11 @@ func (f *fetch) match(c model.Condition, values []string) (choice, error) {
 }
 
 // amongCookies turns a condition on a cookie into one on the whole header. For HAProxy a comma also ends a cookie,
-// unless a quote comes before it.
+// unless it is between quotes.
 func amongCookies(c model.Condition) model.Condition {
 	var values []string
 	for _, glob := range c.Patterns {
-		values = append(values, strings.ReplaceAll(convert.Regexp(glob), ".*", `[^;,"]*(?:".*)?`))
+		values = append(values, strings.ReplaceAll(convert.Regexp(glob), ".*", `(?:[^;,"]|"[^"]*")*(?:"[^"]*)?`))
 	}
 
 	group := "(?:"

@@ -97,6 +97,7 @@ func TestTranslations(t *testing.T) {
 		{"FastCGI", "use-fcgi-app f" + s + "proto fcgi\nfcgi-app f\ndocroot /www\nindex i.php", "protocol fastcgi|fastcgi /www|index i.php"},
 		{"dialog with a greeting", "option tcp-check\ntcp-check expect string 220\ntcp-check send QUIT" + s + "check", "REFUSED"},
 		{"two methods", "option httpchk\nhttp-check connect\nhttp-check send meth GET\nhttp-check connect" + s + "check", "REFUSED|check_request GET"},
+		{"WebSocket check", "option httpchk\nhttp-check send hdr Upgrade websocket" + s + "check", "REFUSED"},
 		{"header timeout", "timeout client 5m" + s, "header_timeout 5min"},
 		{"log", "log stdout local0\nlog-format %ci:%ST:%tsc" + s, "{client_ip}:{status}:-"},
 	} {

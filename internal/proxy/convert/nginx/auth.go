@@ -62,8 +62,10 @@ func authRequest(_ *scope, d *directive, g *model.Guards) error {
 func (s *scope) fromAnswer(name string) (value model.Template, found bool) {
 	setsOther := func(d *directive) bool { return variableName(d.arg(0)) != name }
 	lines := slices.DeleteFunc(slices.Clone(s.at.settings.lists["auth_request_set"]), setsOther)
+
+	// The answer to another question would replace the value.
 	asksItself := cmp.Or(s.at.settings.one["auth_request"].arg(0), "off") != "off"
-	if len(lines) == 0 && (s.at.kind == "@" || !asksItself) {
+	if len(lines) == 0 && (!asksItself || s.at.kind == "@" && len(s.questions) == 1) {
 		lines = slices.DeleteFunc(slices.Clone(s.answers), setsOther)
 	}
 

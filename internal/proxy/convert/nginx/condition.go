@@ -68,6 +68,12 @@ func (s *scope) readTest(d *directive) (t test, err error) {
 
 	t.turnsAway = len(d.block) == 1 && d.block[0].name == "return" && !strings.HasPrefix(d.block[0].arg(0), "2")
 	t.subject = s.lasting(t.subject)
+
+	// A condition needs a variable, even if the script gives it only one value.
+	if _, rest := literal(t.subject); rest == "" && !t.onFile() {
+		t.subject = s.add("fixed", model.Map{Of: "{scheme}", Default: t.subject}, nil)
+	}
+
 	return t, err
 }
 

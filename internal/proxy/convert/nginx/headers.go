@@ -46,7 +46,7 @@ func (s *scope) requestHeaders(list []*directive, a *model.Actions) (ownHost boo
 			d.Refuse("%v", err)
 		case e.Value == "":
 			a.RequestHeaders = append(a.RequestHeaders, model.HeaderEdit{Op: model.Remove, Name: e.Name})
-		case passesOn(e) && !forwarding.MatchString(name):
+		case strings.EqualFold(string(e.Value), "{header."+name+"}") && !forwarding.MatchString(name):
 		case seen[name]:
 			e.Op = model.Add
 			fallthrough
@@ -67,11 +67,6 @@ func (s *scope) requestHeaders(list []*directive, a *model.Actions) (ownHost boo
 	}
 
 	return ownHost
-}
-
-// passesOn reports whether an edit gives a header the client's value.
-func passesOn(e model.HeaderEdit) bool {
-	return strings.EqualFold(strings.Replace(string(e.Value), ":first", "", 1), "{header."+e.Name+"}")
 }
 
 // hideHeaders translates the lines that say which of a server's headers the client gets.

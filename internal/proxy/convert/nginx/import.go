@@ -22,6 +22,8 @@ type importer struct {
 	perClient map[string]bool          // the zones of limit_conn that count by the client's address
 	inactive  map[string]time.Duration // for which each cache keeps what nobody asks for
 	timeouts  map[string]time.Duration // see longest
+
+	readsForwardedFor bool // some real_ip_header names X-Forwarded-For
 }
 
 // Import translates the text of an nginx.conf, or of a file that its http block includes. It
@@ -141,6 +143,12 @@ func (im *importer) definitions(list []*directive) (rest, servers []*directive) 
 
 func (im *importer) http(list []*directive, parent settings) {
 	im.accessLog(list)
+
+	(&directive{block: list}).walk(func(d *directive) {
+		if d.name == "real_ip_header" && strings.EqualFold(d.arg(0), "X-Forwarded-For") {
+			im.readsForwardedFor = true
+		}
+	})
 
 	rest, blocks := im.definitions(list)
 	s := im.settings(parent, rest)

@@ -54,6 +54,7 @@ func (sv *server) limits(s *scope) (list []limit, ok bool) {
 
 		undelayed = min(undelayed, burst)
 		z.rate.Burst = undelayed + 1
+		z.rate.Once = true
 		z.rate.Queue = burst - undelayed
 		if sv.rates[z.rate] == nil {
 			sv.rates[z.rate] = &z.rate

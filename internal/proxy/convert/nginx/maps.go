@@ -25,7 +25,8 @@ type tables struct {
 	open  []string // that are being translated
 	cases int
 
-	answers []*directive // the auth_request_set lines of all locations
+	answers   []*directive // the auth_request_set lines of all locations
+	questions []string     // the paths of their auth_request lines
 }
 
 type table struct {

@@ -11,12 +11,13 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/convert"
 )
 
+const cloudflareHeader = "CF-Connecting-IP"
+
 // realIP has the settings of nginx's realip module. Drover has one list of trusted proxies and one header for all
 // sites, and always reads X-Forwarded-For recursively.
 type realIP struct {
 	from         []*directive // set_real_ip_from
 	forwardedFor bool         // nginx's default header is X-Real-IP
-	otherHeader  string       // that is read instead
 	recursive    bool
 }
 
@@ -42,9 +43,7 @@ func (im *importer) knowsClient(s *settings) bool {
 	}
 
 	reason := "another block has a set_real_ip_from, which Drover would apply here too"
-	if s.realIP.from != nil && s.realIP.otherHeader != im.Config.ClientIPHeader {
-		reason = "another block has another real_ip_header, which Drover would apply here too"
-	} else if everyone && !s.realIP.recursive && s.realIP.otherHeader == "" {
+	if everyone && !s.realIP.recursive && im.Config.ClientIPHeader == "" {
 		reason = "Drover skips all trusted addresses in X-Forwarded-For, so any client could forge its own"
 	} else if slices.Equal(prefixes(&own), prefixes(&all)) {
 		return true
@@ -69,10 +68,11 @@ func (im *importer) setRealIP(r *realIP, d *directive) error {
 
 	case "real_ip_header":
 		r.forwardedFor = true
-		r.otherHeader = ""
-		if strings.EqualFold(value, "CF-Connecting-IP") {
-			r.otherHeader = "CF-Connecting-IP"
-			im.Config.ClientIPHeader = r.otherHeader
+		if strings.EqualFold(value, cloudflareHeader) {
+			if im.readsForwardedFor {
+				return errors.New("another block reads X-Forwarded-For, and Drover has one such header for all sites")
+			}
+			im.Config.ClientIPHeader = cloudflareHeader
 		} else if !strings.EqualFold(value, "X-Forwarded-For") {
 			return errors.New("the proxy reads the client's address only from X-Forwarded-For")
 		}
@@ -88,7 +88,7 @@ func (im *importer) setRealIP(r *realIP, d *directive) error {
 			im.Config.TrustedProxies = append(im.Config.TrustedProxies, network)
 		}
 
-		d.Note("all sites trust the X-Forwarded-For of this network, as with real_ip_recursive")
+		d.Note("all sites trust the headers of this network, as with real_ip_recursive")
 	}
 
 	return nil

@@ -24,6 +24,9 @@ func (sv *server) survey() {
 		sv.movesPaths = sv.movesPaths || moves || d.name == "try_files"
 		sv.hasInternal = sv.hasInternal || d.name == "internal"
 
+		if d.name == "auth_request" && d.arg(0) != "off" && !slices.Contains(sv.given.questions, d.arg(0)) {
+			sv.given.questions = append(sv.given.questions, d.arg(0))
+		}
 		if d.name == "auth_request_set" {
 			sv.given.answers = append(sv.given.answers, d)
 		}
@@ -145,7 +148,7 @@ func (sv *server) serverScript() (scope, bool) {
 
 // enter adds the rules of one location.
 func (sv *server) enter(e entry, outer scope) {
-	outer.carried = sv.carriedInto(e.location)
+	outer.carried = sv.carriedInto(e.location, outer.vars)
 	sc := sv.newScript(e.location, outer)
 	ways := []way{{when: e.when, branches: []branch{{location: e.location}}}}
 

@@ -131,14 +131,18 @@ func TestTranslations(t *testing.T) {
 
 func TestDoubtfulLinesClose(t *testing.T) {
 	for name, lines := range map[string]string{
-		"TLS 1.3 alone":          "ssl_protocols TLSv1.3;",
-		"repeated slashes":       "merge_slashes off;",
-		"lookbehind":             "location ~ ^/a(?<!b) { }",
-		"value before a rewrite": "set $v $uri; rewrite ^/a /b; location / { if ($v = /a) { return 403; } }",
-		"value for a label":      "set $v 0; location /a { set $v 1; try_files $uri @b; } location @b { if ($v) { return 403; } }",
-		"value for a rewrite":    "set $v 0; location /a { set $v 1; rewrite ^ /b; } location /b { if ($v) { return 403; } }",
-		"variable from a file":   "if (-f /w/a) { set $v 1; }",
-		"host from the client":   "location / { proxy_pass http://$host; }",
+		"TLS 1.3 alone":              "ssl_protocols TLSv1.3;",
+		"repeated slashes":           "merge_slashes off;",
+		"lookbehind":                 "location ~ ^/a(?<!b) { }",
+		"value before a rewrite":     "set $v $uri; rewrite ^/a /b; location / { if ($v = /a) { return 403; } }",
+		"value for a label":          "set $v 0; location /a { set $v 1; try_files $uri @b; } location @b { if ($v) { return 403; } }",
+		"value for a rewrite":        "set $v 0; location /a { set $v 1; rewrite ^ /b; } location /b { if ($v) { return 403; } }",
+		"value for a path":           "location /a { set $v 1; try_files $uri /b; } location /b { if ($args) { set $v 1; } if ($v) { return 403; } }",
+		"value for a download":       "set $v 0; location /a { set $v 1; proxy_pass http://a; } location @b { if ($v) { return 403; } }",
+		"two headers for clients":    "real_ip_header X-Forwarded-For; location /a { real_ip_header CF-Connecting-IP; }",
+		"answer to another question": "location /a { auth_request /b; auth_request_set $v $upstream_http_v; } location @b { auth_request /c; return 200 $v; }",
+		"variable from a file":       "if (-f /w/a) { set $v 1; }",
+		"host from the client":       "location / { proxy_pass http://$host; }",
 	} {
 		got, refused := imported(t, "server { root /w; "+lines+" }")
 		if refused == "" || !strings.Contains(got, "deny all") {
