@@ -86,6 +86,27 @@ var known = []difference{
 		},
 	},
 	{
+		"a dropping server is avoided", "Without passive checks, the peer gives it its share. Drover stops after three requests that others have answered.",
+		"server ", func(tr trial, _, drover report) bool {
+			o, ok := tr.play.(outage)
+			return ok && (o.Faults[0] == "reset" || o.Faults[0] == "close") && (drover["server 1"] == "3" || drover["server 2"] == "3")
+		},
+	},
+	{
+		"bodies for HTTP/1.0 are buffered", "nginx buffers only those in chunks. The import remarks on it.",
+		"a server is held, servers, request, framing", func(tr trial, _, drover report) bool {
+			unbuffered := strings.Contains(tr.text, "proxy_request_buffering off") && !strings.Contains(tr.text, "proxy_http_version")
+			return unbuffered && (drover["a server is held"] == "false" || drover["servers"] == "")
+		},
+	},
+	{
+		"half of a pool stays for a while", "The second faulty server leaves only once another has answered a request that it failed.",
+		"server ", func(tr trial, peer, drover report) bool {
+			o, ok := tr.play.(outage)
+			return ok && o.Faults[1] != "" && drover["server 1"] >= peer["server 1"] && drover["server 2"] >= peer["server 2"]
+		},
+	},
+	{
 		"half of a pool stays", "A request that no other server has answered may be at fault itself, so it must not empty the pool.",
 		"response, server", func(tr trial, _, drover report) bool {
 			o, ok := tr.play.(outage)
@@ -123,7 +144,8 @@ func excuseRequest(file, request, peer, drover string) string {
 	switch has := strings.Contains; {
 	case strings.ReplaceAll(drover, "%78", "x") == strings.ReplaceAll(peer, "%78", "x"):
 		return "escapes stay" // nginx decodes a needless escape when it changes a path
-	case scriptSource.MatchString(peer) && !scriptSource.MatchString(drover):
+	case scriptSource.MatchString(peer) && !scriptSource.MatchString(drover),
+		has(file, "^~ /a/") && has(request, "POST one.example /a/x.php") && !has(drover, "9001 POST"):
 		return "no script's source is sent"
 	case has(file, " /index.php$uri;") && has(request, "x%3Fy") && strings.Count(drover, "x?y")+strings.Count(drover, "x%3Fy") > strings.Count(peer, "x%3Fy"):
 		return "a path adds no query" // nginx reads the decoded question mark as the start of one
@@ -131,8 +153,12 @@ func excuseRequest(file, request, peer, drover string) string {
 		return "an error page gets no body" // nginx sends the POST's body with its GET
 	case has(file, "try_files $fastcgi_script_name") && peer == strings.Replace(drover, ".php/more", ".php", 1):
 		return "open: DOCUMENT_URI after try_files" // Drover's still has the PATH_INFO
-	case has(file, "error_page") && has(request, ".php") && peer == "{404    }" && has(drover, "/error.html"):
-		return "open: a missing script gets the error page" // nginx passes the server's 404 on, without fastcgi_intercept_errors
+	case has(file, "try_files $uri/index.html") && has(peer+drover, "//index.html"):
+		return "open: a name in try_files with two slashes"
+	case has(file, "error_page") && has(file, "fastcgi_intercept_errors") && mapValue.ReplaceAllString(peer, "") == mapValue.ReplaceAllString(drover, ""):
+		return "open: a map after a reroute" // nginx keeps its first value
+	case guardedA.MatchString(file) && folderA.MatchString(request) && !refusal.MatchString(peer):
+		return "a guard covers its folder without the slash"
 	case has(file, " /missing.html;") && strings.HasPrefix(drover, "{404 ") && strings.HasPrefix(peer, "{40"):
 		return "open: an error page that a script lacks" // nginx keeps the first status, and Drover gives 404
 	}
@@ -140,4 +166,10 @@ func excuseRequest(file, request, peer, drover string) string {
 	return ""
 }
 
-var scriptSource = regexp.MustCompile(`file [\w/]+\.php`)
+var (
+	scriptSource = regexp.MustCompile(`file [\w/]+\.php`)
+	mapValue     = regexp.MustCompile(`KIND=\S+ `)
+	guardedA     = regexp.MustCompile(` /a/ \{[^}]*auth_`)
+	folderA      = regexp.MustCompile(` /a[ ?]`)
+	refusal      = regexp.MustCompile(`^\{40[13] `)
+)

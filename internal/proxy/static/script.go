@@ -76,7 +76,11 @@ func FindScript(m *route.Match, r *route.Request) ([]route.GuardStep, error) {
 
 	root, file := scriptFile(m.Actions, r)
 	e, err := privsep.Find(root, file, true)
-	if script, rest := route.SplitPHP(file); rest != "" && errors.Is(err, syscall.ENOTDIR) { // PHP splits such a name by itself
+
+	// PHP splits a name such as x.php/more by itself, also if only its own machine has the script.
+	script, rest := route.SplitPHP(file)
+	mayBeElsewhere := errors.Is(err, fs.ErrNotExist) && !passesFile(rest+"/")
+	if rest != "" && (errors.Is(err, syscall.ENOTDIR) || mayBeElsewhere) {
 		if file == name {
 			name, info = script, rest
 		}

@@ -65,8 +65,13 @@ func setTimeouts(a *model.Actions, frontend, backend *proxy) {
 	a.Timeout = server
 	client = cmp.Or(client, usualTimeout)
 	if client != cmp.Or(server, usualTimeout) {
-		a.Transfer.ClientRead = client
 		a.Transfer.ClientWrite = client
+	}
+
+	// Once a server has the request, its timeout also bounds a pause in the upload.
+	buffers := a.Transfer.BufferRequests != nil
+	if server == 0 || buffers && client > server {
+		a.Transfer.ClientRead = a.Transfer.ClientWrite
 	}
 }
 
@@ -81,6 +86,12 @@ func (im *importer) limitClients() {
 		if p.http {
 			header = max(header, cmp.Or(p.request, p.client))
 			idle = max(idle, cmp.Or(p.keepAlive, p.request, p.client))
+		}
+
+		// Without timeout client, HAProxy has no timer for the other two.
+		if p.http && p.client == 0 {
+			header = max(header, im.Config.HeaderTimeout)
+			idle = max(idle, im.Config.IdleTimeout)
 		}
 	}
 

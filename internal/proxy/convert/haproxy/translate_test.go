@@ -32,7 +32,7 @@ func TestTranslations(t *testing.T) {
 		{"retry-on", "retry-on response-timeout 503" + s, "retry_when timeout\n|retry_on 503|retry_methods all"},
 		{"a server twice", s + "\nserver t 192.0.2.1:80 weight 2", "weight 3"},
 		{"no retries", "retry-on none" + s, "retry_when never|!retry_methods"},
-		{"each side", "timeout client 15min\ntimeout server 2s" + s, " timeout 2s|client_read_timeout 15min|tunnel_timeout 2s"},
+		{"each side", "timeout client 15min\ntimeout server 2s" + s, " timeout 2s|client_write_timeout 15min|!client_read_timeout|tunnel_timeout 2s"},
 		{"tunnel", "timeout server 2s\ntimeout tunnel 1d" + s, "tunnel_timeout 1d|client_write_timeout 1min"},
 		{"long connect", "timeout connect 7200s" + s, "connect_timeout 4294s"},
 		{"close", "option http-server-close" + s, "reuse off"},
@@ -98,6 +98,7 @@ func TestTranslations(t *testing.T) {
 		{"dialog with a greeting", "option tcp-check\ntcp-check expect string 220\ntcp-check send QUIT" + s + "check", "REFUSED"},
 		{"two methods", "option httpchk\nhttp-check connect\nhttp-check send meth GET\nhttp-check connect" + s + "check", "REFUSED|check_request GET"},
 		{"WebSocket check", "option httpchk\nhttp-check send hdr Upgrade websocket" + s + "check", "REFUSED"},
+		{"upload without a server's timeout", "timeout client 5m" + s, "client_read_timeout 5min"},
 		{"header timeout", "timeout client 5m" + s, "header_timeout 5min"},
 		{"log", "log stdout local0\nlog-format %ci:%ST:%tsc" + s, "{client_ip}:{status}:-"},
 	} {

@@ -173,7 +173,7 @@ func (k poolKey) defaultPort() uint16 {
 
 var failuresOf = map[string][]model.Failure{
 	"error":          {model.FailedConnect, model.FailedBroken},
-	"timeout":        {model.FailedTimeout},
+	"timeout":        {model.FailedConnect, model.FailedTimeout}, // a connect can time out too
 	"invalid_header": {model.FailedMalformed},
 }
 
@@ -181,7 +181,11 @@ var failuresOf = map[string][]model.Failure{
 func (k poolKey) setRetries(p *model.Pool) {
 	var counted []int
 	for _, word := range slices.Compact(slices.Sorted(strings.FieldsSeq(k.next))) {
-		p.RetryWhen = append(p.RetryWhen, failuresOf[word]...)
+		for _, failure := range failuresOf[word] {
+			if !slices.Contains(p.RetryWhen, failure) {
+				p.RetryWhen = append(p.RetryWhen, failure)
+			}
+		}
 
 		if status, err := number(strings.TrimPrefix(word, "http_"), 400, 599); err == nil {
 			p.RetryOn = append(p.RetryOn, status)
