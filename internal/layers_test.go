@@ -128,7 +128,7 @@ var layers = []layer{
 	{"proxy/spool", []string{"proxy/slots"}},
 	{"proxy/fastcgi", []string{"proxy/message"}},
 	{"proxy/http1", []string{"proxy/message", "proxy/tcp"}},
-	{"proxy/forward", []string{"proxy/message", "sys/privsep", "proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1", "proxy/static", "proxy/slots", "proxy/spool", "proxy/tcp", "proxy/fastcgi", "proxy/htpasswd"}},
+	{"proxy/forward", []string{"proxy/message", "sys/privsep", "sys/sleep", "proxy/model", "proxy/route", "proxy/cache", "proxy/upstream", "proxy/http1", "proxy/static", "proxy/slots", "proxy/spool", "proxy/tcp", "proxy/fastcgi", "proxy/htpasswd"}},
 	{"proxy/traffic", []string{"sys/privsep", "daemon/status", "proxy/model", "proxy/route", "proxy/forward"}},
 	{"proxy", []string{
 		"text/charset", "text/english", "text/redact", "sys/atomicfile", "sys/sleep", "lvs", "net/checker", "net/control", "net/trust", "config",

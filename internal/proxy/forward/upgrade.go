@@ -16,7 +16,8 @@ import (
 // upgradeOf returns the protocols that a request may switch to (RFC 9110, Section 7.8). It returns ""
 // if a protocol carries further HTTP requests, because these requests would pass no guard.
 func upgradeOf(r *message.Request) string {
-	if r.Version != message.HTTP11 || !r.Header.HasToken("Connection", "upgrade") {
+	// A body in chunks may have come with a length too, and a proxy in front would disagree about its end.
+	if r.Version != message.HTTP11 || r.ContentLength < 0 || !r.Header.HasToken("Connection", "upgrade") {
 		return ""
 	}
 
