@@ -18,6 +18,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/proxy/model"
+	"github.com/drover-lvs/drover/internal/proxy/tcp"
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/tier"
 )
@@ -195,4 +197,23 @@ func TestFullProxyEvictsLingeringConnections(t *testing.T) {
 	expect(t, "a visitor", once(f.address, plainGet), "a")
 	expect(t, "evicted", f.Status().Connections.Evicted, uint64(1))
 	must.Within(t, lingerTime/2, "its socket is closed", func() bool { return f.lingering.Load() == maxSlotless })
+}
+
+// A usual close must cost no descriptor and no goroutine, although the kernel still has bytes to send.
+func TestQueuedBytesLingerOnlyAfterAChange(t *testing.T) {
+	l := new(Proxy).newClientListener(must.Get(net.Listen("tcp", "127.0.0.1:0")), &model.Config{}, model.Listener{})
+	defer l.Close()
+
+	socket := must.Get(net.Dial("tcp", l.Addr().String()))
+	defer socket.Close()
+
+	peer := must.Get(l.Listener.Accept())
+	defer peer.Close()
+
+	c := &clientConn{Conn: tcp.New(socket.(*net.TCPConn)), listener: l}
+	must.Get(c.Write(make([]byte, 400<<10)))
+	expect(t, "it lingers before the change", c.mustLinger(), false)
+
+	l.Close()
+	expect(t, "it lingers after the change", c.mustLinger(), true)
 }

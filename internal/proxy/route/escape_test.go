@@ -35,6 +35,7 @@ func TestEscapes(t *testing.T) {
 		{text: "/{query_suffix}&a={path}", want: "/?n=1&s=x%26y&a=/a%26b%22", raw: "/?n=1&s=x%26y&a=/a&b%22"},
 		{text: "/?a={map.parts}", want: "/?a=/a%26b%22&n=1&s=x%26y", raw: "/?a=/a&b%22&n=1&s=x%26y"},
 		{text: "{1}{path}", want: "R&D?%20+;/a%26b%22", raw: "R&D?%20+;/a&b%22"},
+		{text: "{path}{header.Team}", want: "/a&b%22R&D%3F%20+;", raw: "/a&b%22R&D?%20+;"},
 		{text: "/teams/{header.Team}", want: "/teams/R&D%3F%20+;", raw: "/teams/R&D?%20+;"},
 		{text: "https://{host}{header.Team}", want: "https://example.comR&D?%20+;"},
 		{text: "/?{query}&a={query.s}&b={clean_path}", want: "/?n=1&s=x%26y&a=x%26y&b=/a%26b%22"},
