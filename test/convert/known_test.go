@@ -159,6 +159,8 @@ func excuseRequest(file, request, peer, drover string) string {
 		return "open: a map after a reroute" // nginx keeps its first value
 	case guardedA.MatchString(file) && folderA.MatchString(request) && !refusal.MatchString(peer):
 		return "a guard covers its folder without the slash"
+	case has(file, `\.php$ {`) && has(request, ".php/more") && !refusal.MatchString(peer) && refusal.MatchString(drover):
+		return "a guard on a script covers the paths below it"
 	case has(file, " /missing.html;") && strings.HasPrefix(drover, "{404 ") && strings.HasPrefix(peer, "{40"):
 		return "open: an error page that a script lacks" // nginx keeps the first status, and Drover gives 404
 	}
