@@ -64,7 +64,7 @@ func (c http1) connection(batch []mark) (done int, err error) {
 		}
 
 		if m.cancelsEarly() {
-			_ = <-written // a cancel fails the write
+			<-written //nolint:errcheck // a cancel fails the write
 			return i + 1, nil
 		}
 
