@@ -1,26 +1,25 @@
 package nginx
 
 import (
+	"slices"
 	"strings"
-
-	"github.com/drover-lvs/drover/internal/proxy/model"
 )
 
-// carriedInto returns the variables that other locations may set before they send a request to l. reset has those of
-// the server's script, which nginx runs again only after an internal redirect to a path.
-func (sv *server) carriedInto(l *location, reset map[string]model.Template) (names []string) {
+// In nginx, a variable keeps its value when a request moves to another location. Drover has no such memory, so the
+// import refuses each line that may read a value from before the move. A server can name any path or location in
+// X-Accel-Redirect, and so each location counts as reachable from each other one.
+
+// carriedInto returns the variables that another location may set before a request enters l.
+func (sv *server) carriedInto(l *location) (names []string) {
 	for _, other := range sv.setters {
-		if other == l {
+		if other == l { // see afterScript
 			continue
 		}
 
-		keepsAll := other.rewrites() || l.kind == "@" && other.redirects()
-		if !keepsAll && !other.redirectsTo(l) {
-			continue
-		}
-
-		for _, name := range other.variables() {
-			if _, isReset := reset[name]; keepsAll || !isReset {
+		skipsReset := sv.skipsServerScript(other, l)
+		for _, name := range variablesOf(other.script) {
+			survives := skipsReset || !resets(sv.script, name)
+			if survives && !agree(other.script, l.script, name) {
 				names = append(names, name)
 			}
 		}
@@ -29,14 +28,77 @@ func (sv *server) carriedInto(l *location, reset map[string]model.Template) (nam
 	return names
 }
 
-// variables returns the names that the location's script sets.
-func (l *location) variables() (names []string) {
-	(&directive{block: l.script}).walk(func(d *directive) {
+// skipsServerScript reports whether a request can get from one location to another without the server's script. nginx
+// runs that script again after a redirect to a path, but not after a rewrite, or for a named location.
+func (sv *server) skipsServerScript(from, to *location) bool {
+	byName := to.kind == "@" || slices.ContainsFunc(sv.named, (*location).rewrites)
+	return from.rewrites() || from.redirects() && byName
+}
+
+// afterScript returns the scope for what follows the script. A variable that only an if sets stays set when the script
+// runs again with another path or query, so its value is unknown.
+func (sc *script) afterScript() scope {
+	s := sc.scope
+	for _, name := range variablesOf(sc.top.script) {
+		isReset := resets(sc.top.script, name) || resets(sc.server.script, name)
+		if !isReset && sc.moves(sc.vars[name]) {
+			s.carried = append(slices.Clip(s.carried), name)
+		}
+	}
+
+	return s
+}
+
+// variablesOf returns the names that some lines set.
+func variablesOf(lines []*directive) (names []string) {
+	(&directive{block: lines}).walk(func(d *directive) {
 		if d.name == "set" {
 			names = append(names, variableName(d.arg(0)))
 		}
 	})
 	return names
+}
+
+// resets reports whether a script first sets a variable outside any if.
+func resets(script []*directive, name string) bool {
+	i := slices.IndexFunc(script, func(d *directive) bool { return d.setsAny(name) })
+	return i >= 0 && script[i].name == "set"
+}
+
+func (d *directive) setsAny(names ...string) bool {
+	return slices.ContainsFunc(variablesOf([]*directive{d}), func(name string) bool { return slices.Contains(names, name) })
+}
+
+// agree reports whether two scripts give a variable the same value, whatever the path and query are.
+func agree(a, b []*directive, name string) bool {
+	lines, inputs := origin(a, name)
+	others, _ := origin(b, name)
+
+	return slices.Equal(lines, others) && !slices.ContainsFunc(inputs, func(input string) bool {
+		value, _ := builtIn(input)
+		return partOfURI.MatchString(string(value))
+	})
+}
+
+// origin returns the lines of a script that a variable's value depends on, and the variables in those lines.
+func origin(script []*directive, name string) (lines, names []string) {
+	names = []string{name}
+	for _, statement := range slices.Backward(script) {
+		if !statement.setsAny(names...) {
+			continue
+		}
+
+		statement.walk(func(d *directive) {
+			line := d.name + " " + strings.Join(d.args, " ")
+			lines = append(lines, line)
+
+			for _, used := range variable.FindAllString(line, -1) {
+				names = append(names, variableName(used))
+			}
+		})
+	}
+
+	return lines, names
 }
 
 // rewrites reports whether a rewrite makes nginx pick a location anew.
@@ -50,24 +112,4 @@ func (l *location) rewrites() (found bool) {
 // redirects reports whether a request may leave by try_files, an error page or X-Accel-Redirect.
 func (l *location) redirects() bool {
 	return l.try != nil || l.settings.lists["error_page"] != nil || l.pass != nil
-}
-
-// redirectsTo reports whether another location is internal, or may have the last path of l's try_files.
-func (l *location) redirectsTo(other *location) bool {
-	if other.settings.internal != nil {
-		return l.redirects()
-	}
-	if l.try == nil {
-		return false
-	}
-
-	last := l.try.args[len(l.try.args)-1]
-	switch {
-	case strings.HasPrefix(last, "="), strings.HasPrefix(last, "@"):
-		return false
-	case !strings.HasPrefix(last, "/") || other.kind == "~":
-		return true
-	}
-
-	return strings.HasPrefix(last, other.text)
 }

@@ -97,7 +97,7 @@ func (sv *server) translateLocations() {
 	for _, e := range sv.entries {
 		sv.setters = append(sv.setters, e.location)
 	}
-	sv.setters = slices.DeleteFunc(sv.setters, func(l *location) bool { return l.variables() == nil })
+	sv.setters = slices.DeleteFunc(sv.setters, func(l *location) bool { return variablesOf(l.script) == nil })
 
 	s, reached := sv.serverScript()
 	if !reached && len(sv.settings.lists["error_page"]) == 0 {
@@ -137,18 +137,22 @@ func (sv *server) serverScript() (scope, bool) {
 	l.script = sv.script
 
 	sc := sv.newScript(&l, sv.given)
+	sc.carried = sv.carriedInto(&l)
+
 	first := way{branches: []branch{{location: &l}}}
 	if sc.left > 0 && (sv.rewrites || sv.testsFiles) { // nginx runs it again after an internal redirect, but not after a rewrite
 		first.when = []model.Condition{{On: model.Value, Name: "{label}", Patterns: []string{rewritten + "*", tested + "-*"}, Not: true}}
 	}
 
 	ways := sc.run(l.script, []way{first})
-	return sc.scope, len(ways) > 0 || first.when != nil
+	sc.carried = nil // each location has its own list
+
+	return sc.afterScript(), len(ways) > 0 || first.when != nil
 }
 
 // enter adds the rules of one location.
 func (sv *server) enter(e entry, outer scope) {
-	outer.carried = sv.carriedInto(e.location, outer.vars)
+	outer.carried = slices.Concat(outer.carried, sv.carriedInto(e.location))
 	sc := sv.newScript(e.location, outer)
 	ways := []way{{when: e.when, branches: []branch{{location: e.location}}}}
 

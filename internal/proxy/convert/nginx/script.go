@@ -63,7 +63,7 @@ func (sc *script) beforeScript() *script {
 	early := *sc
 	early.carried = nil
 
-	for _, name := range sc.top.variables() {
+	for _, name := range variablesOf(sc.top.script) {
 		if _, known := early.vars[name]; !known && sc.blocks[name] == nil {
 			early.define(name, "")
 		}
@@ -211,7 +211,7 @@ func (sc *script) stop(d *directive, ways []way) {
 // serve adds the rules that answer a way's requests in their location.
 func (sc *script) serve(w way, a model.Actions) {
 	for _, b := range w.choices() {
-		sc.content(b.location, sc.scope, model.Rule{At: b.At(), When: b.when, Actions: a})
+		sc.content(b.location, sc.afterScript(), model.Rule{At: b.At(), When: b.when, Actions: a})
 	}
 }
 

@@ -101,7 +101,7 @@ type scope struct {
 	*tables
 	at      *location
 	vars    map[string]model.Template
-	carried []string // the variables whose value may come from another location
+	carried []string // the variables whose value may be from before a move to another location
 
 	// {1} to {9} stand for the capture groups of the regular expression matched, applied to subject.
 	matched pattern
@@ -158,7 +158,7 @@ func (s *scope) expand(text string) (out model.Template, err error) {
 func (s *scope) value(written string) (model.Template, error) {
 	name := strings.ToLower(written)
 	if slices.Contains(s.carried, name) {
-		return "", fmt.Errorf("another location sets $%s before it sends requests here, and Drover keeps no such value", name)
+		return "", fmt.Errorf("$%s may keep a value from before an internal redirect, and Drover keeps none: first set it outside any if", name)
 	}
 
 	if value, ok := s.vars[name]; ok {
