@@ -22,6 +22,8 @@ func TestLikeTheSource(t *testing.T) {
 
 	cookies := withHeaders("", "Cookie: a=bad", "Cookie: A=bad", "Cookie: b=1, a=bad", "Cookie: a=bad,1", "Cookie: a=1,bad",
 		`Cookie: a="bad"`, `Cookie: a="1,bad"`, "Cookie: a=1|Cookie: a=BAD", "Cookie: ba=bad", `Cookie: a="1"; b=bad`)
+	const behindProxies = "set_real_ip_from 127.0.0.0/24; real_ip_header X-Forwarded-For; allow 192.0.2.7; deny all;"
+	forwarded := withHeaders("X-Forwarded-For: 192.0.2.7", "X-Forwarded-For: 192.0.2.7, 127.0.0.3", "X-Forwarded-For: 192.0.2.7, 192.0.2.8")
 	repeated := withHeaders("", "X-B: 1", "X-B: 2|X-B: 1", "X-B: 1|X-B: 2", "X-B: 1, 2", "X_B: 1")
 
 	runTrials(t, map[string]trial{
@@ -41,6 +43,8 @@ func TestLikeTheSource(t *testing.T) {
 			withHeaders("X-B: a.example.", "X-B: b.a.example.", "X-B: a.example", "X-B: b.example.")),
 		"Cloudflare": nginx("", "set_real_ip_from 127.0.0.2; real_ip_header CF-Connecting-IP; allow 192.0.2.7; deny all;",
 			withHeaders("CF-Connecting-IP: 192.0.2.7", "X-Forwarded-For: 192.0.2.7", "CF-Connecting-IP: 192.0.2.8|X-Forwarded-For: 192.0.2.7")),
+		"last forwarded address":  nginx("", behindProxies, forwarded),
+		"first untrusted address": nginx("", behindProxies+" real_ip_recursive on;", forwarded),
 		"delayed requests": nginx("limit_req_zone $remote_addr zone=z:1m rate=10r/s;", "limit_req zone=z burst=2;", withHeaders(
 			"X-B: 1", "X-B: 2", "X-B: 3", "X-B: 4", "X-B: 5", "X-B: 6")),
 

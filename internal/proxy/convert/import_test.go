@@ -87,7 +87,8 @@ func TestRefusedGuardsFailClosed(t *testing.T) {
 		{"client's address from X-Real-IP", "nginx", "set_real_ip_from 192.0.2.9;", all},
 		{"trust of another block", "nginx", "location /x { set_real_ip_from 192.0.2.9; real_ip_header X-Forwarded-For;" + pass +
 			"\nlocation /admin/ { deny 192.0.2.7;" + pass, "/admin/x"},
-		{"trust in everyone", "nginx", "set_real_ip_from 0.0.0.0/0; real_ip_header X-Forwarded-For;\nlocation /admin/ { deny 192.0.2.7;" + pass, "/admin/x"},
+		{"recursion of another block", "nginx", "set_real_ip_from 0.0.0.0/0; real_ip_header X-Forwarded-For; location /x { real_ip_recursive on;" + pass +
+			"\nlocation /admin/ { deny 192.0.2.7;" + pass, "/admin/x"},
 		{"name that nginx tries later", "nginx", "}\nserver { server_name example.*; return 204; } server { server_name example.com.*; return 404;", all},
 		{"no guard", "nginx", "sub_filter a b;", ""},
 		{"auth", "haproxy", "http-request auth if { path_beg /admin/ } !{ http_auth(users) }", "/admin/x"},

@@ -34,7 +34,8 @@ var settingsTable = strict(slices.Concat(logRows, bufferRows, keyword.Table[mode
 		Name:   "client_ip_header",
 		Values: "NAME",
 		Read:   readClientIPHeader,
-		Help:   "The header in which these proxies name the client, such as CF-Connecting-IP. Default: X-Forwarded-For",
+		Help: "The header in which these proxies name the client, such as CF-Connecting-IP. Its last address counts. " +
+			"Default: the last address in X-Forwarded-For that is no trusted proxy",
 	},
 	keyword.Of("cache_size", "SIZE", "Memory for all cached responses. Default: 64M", (*line).Size,
 		func(c *model.Config) *int64 { return &c.CacheSize }),

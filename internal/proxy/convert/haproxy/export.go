@@ -149,7 +149,7 @@ func (e *exporter) preamble() {
 		e.lacks(syntax.Position{}, "access_log", "HAProxy logs in its own format")
 	}
 	if e.ClientIPHeader != "" {
-		e.lacks(syntax.Position{}, "client_ip_header", "the export reads X-Forwarded-For")
+		e.lacks(syntax.Position{}, "client_ip_header", "the export skips all trusted addresses in X-Forwarded-For")
 	}
 	if e.MaxClientRequests > 0 || slices.ContainsFunc(e.Sites, func(s model.Site) bool { return s.MaxClientRequests > 0 }) {
 		e.lacks(syntax.Position{}, "max_client_requests", "track src in a stick table with conn_cur instead")

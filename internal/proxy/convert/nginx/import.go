@@ -24,6 +24,7 @@ type importer struct {
 	timeouts  map[string]time.Duration // see longest
 
 	readsForwardedFor bool // some real_ip_header names X-Forwarded-For
+	readsRecursively  bool // some real_ip_recursive is on
 }
 
 // Import translates the text of an nginx.conf, or of a file that its http block includes. It
@@ -143,12 +144,7 @@ func (im *importer) definitions(list []*directive) (rest, servers []*directive) 
 
 func (im *importer) http(list []*directive, parent settings) {
 	im.accessLog(list)
-
-	(&directive{block: list}).walk(func(d *directive) {
-		if d.name == "real_ip_header" && strings.EqualFold(d.arg(0), "X-Forwarded-For") {
-			im.readsForwardedFor = true
-		}
-	})
+	im.surveyRealIP(list)
 
 	rest, blocks := im.definitions(list)
 	s := im.settings(parent, rest)
