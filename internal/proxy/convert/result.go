@@ -96,9 +96,6 @@ func ListenAddress(host string, port uint16) (string, error) {
 	return fmt.Sprint(strings.ToLower(host), ":", port), nil
 }
 
-// BothFamilies is the remark on a listener that was for only IPv4 or only IPv6.
-const BothFamilies = "Drover serves the site on this port by both IPv4 and IPv6"
-
 // Claim records a listener. It returns an error if the listener can't be bound beside an earlier one.
 func (r *Result) Claim(l model.Listener) error {
 	host, port, _ := net.SplitHostPort(l.Address)

@@ -76,10 +76,9 @@ func expandPorts(list string) (addresses []string) {
 func (s scope) listenAddress(l *line, text string) (string, error) {
 	host, port, err := s.splitAddress(text)
 	switch {
-	case filepath.IsAbs(host) && !strings.HasSuffix(l.after("mode", "6"), "6") && !strings.HasSuffix(l.after("mode", ""), "7"):
-		return "", errors.New("every user may connect to the proxy's sockets: restrict the folder, and remove the mode")
+	case filepath.IsAbs(host) && !admitsEveryone(l.after("mode", "")):
+		return "", errors.New("every user may connect to the proxy's sockets: restrict the folder, and write mode 666")
 	case filepath.IsAbs(host):
-		l.Note("every user may connect to the socket, unless its folder keeps them out")
 		return model.UnixPrefix + host, nil
 	case err != nil || port == 0:
 		return "", cmp.Or(err, fmt.Errorf("%q: expected [HOST]:PORT", text))
@@ -89,12 +88,27 @@ func (s scope) listenAddress(l *line, text string) (string, error) {
 	both := fmt.Sprint(":", port)
 	if host == "::" || strings.HasPrefix(address, "0.0.0.0:") && s.bindsPort(both, "::", "[::]") {
 		if slices.Contains(l.words, "v6only") && !s.bindsPort(both, "", "*", "0.0.0.0") {
-			l.Note(convert.BothFamilies)
+			return both, s.keepToIPv6(l, both)
 		}
 		return both, nil
 	}
 
 	return address, err
+}
+
+// admitsEveryone reports whether a socket's mode lets other users connect. Without a mode, the usual umask keeps them out.
+func admitsEveryone(mode string) bool {
+	return strings.HasSuffix(mode, "6") || strings.HasSuffix(mode, "7")
+}
+
+// keepToIPv6 gives the frontend a rule against IPv4 on an address. A PROXY header would replace the address that the rule tests.
+func (s scope) keepToIPv6(l *line, address string) error {
+	if !s.http || slices.Contains(l.words, "accept-proxy") || s.expectedProxies() != nil {
+		return convert.ErrOneFamily
+	}
+
+	s.familyRules = append(s.familyRules, l.KeepTo(convert.IPv6, address))
+	return nil
 }
 
 // bindsPort reports whether the frontend binds a port, given as ":80", on one of these hosts.

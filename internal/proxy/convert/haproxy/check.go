@@ -20,6 +20,8 @@ type check struct {
 	first   probe    // as the option describes it
 	probes  []probe  // as the rules do
 	rulesOf *section // a section's rules replace the rules of its defaults
+
+	drainsOn404 *line // http-check disable-on-404
 }
 
 // A probe is one connection of a check.
@@ -56,7 +58,7 @@ func (c *check) choose(l *line, option string, on bool) (err error) {
 // read applies an http-check or tcp-check line.
 func (c *check) read(l *line) error {
 	if l.is("http-check+disable-on-404") {
-		l.Note("a server that answers 404 is down, also for the clients with its cookie")
+		c.drainsOn404 = l
 		return nil
 	}
 

@@ -8,6 +8,7 @@ import (
 	"regexp"
 
 	"github.com/drover-lvs/drover/internal/net/checker"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // oldHello is a ClientHello of SSL 3.0. A server answers with a handshake record or an alert, and for HAProxy either
@@ -44,6 +45,9 @@ func (p *probe) readProtocol(l *line) error {
 	return nil
 }
 
+// redisCommand begins the usual checks of Redis, which takes a command before it has answered the one before.
+var redisCommand = lazy.Compile(`(?i)^(auth |ping\r\n|info |role\r\n)`)
+
 // readDialog applies a tcp-check line. Drover's check sends once, and then looks for all expected texts in their order.
 func (p *probe) readDialog(l *line) error {
 	verb := l.word(1)
@@ -67,10 +71,11 @@ func (p *probe) readDialog(l *line) error {
 			return errors.New("the proxy's check would send this before the server's greeting")
 		}
 
-		p.talk.Request += text
-		if p.talk.Receive != "" {
-			l.Note("Drover's check sends this without waiting for the earlier answers")
+		if p.talk.Receive != "" && !redisCommand.MatchString(p.talk.Request) {
+			return errors.New("the proxy's check would send this before the earlier answers")
 		}
+
+		p.talk.Request += text
 		return nil
 	case verb != "expect" || len(args) != 2 || !has("string binary rstring", args[0]):
 		return errUnknown

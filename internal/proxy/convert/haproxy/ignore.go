@@ -46,7 +46,6 @@ var different = []group{
 	{"option+independent-streams", "traffic in either direction keeps a connection alive"},
 	{"option+http-pretend-keepalive", "Drover tells a server when it will close the connection"},
 	{"option+prefer-last-server", "Drover balances each request of a connection"},
-	{"option+accept-invalid-http-*", "Drover refuses malformed messages"},
 	{"compression+type compression+minsize-*", "Drover compresses all text from 256 bytes"},
 	{"http-request+disable-l7-retry", "Drover repeats only GET and HEAD"},
 }

@@ -1,6 +1,7 @@
 package haproxy
 
 import (
+	"errors"
 	"slices"
 	"strings"
 
@@ -23,6 +24,10 @@ func (p *proxy) setOption(l *line) (err error) {
 	case has(connectionModes, name) && on:
 		for other := range strings.FieldsSeq(connectionModes) {
 			delete(p.options, other)
+		}
+	case has("accept-invalid-http-*", name):
+		if on {
+			return errors.New("the proxy refuses malformed messages")
 		}
 	case name == "http-buffer-request" && on:
 		l.Note("Drover waits for the whole body, not only for one buffer of it")

@@ -283,6 +283,11 @@ func (p *proxy) addServer(pool *model.Pool, l *line, s *server) (err error) {
 		pool.Passive = cmp.Or(pool.Passive, s.passive(l, p.http))
 	}
 
+	// Where no client sticks to a server, one that drains is as good as down.
+	if drains := p.check.drainsOn404; drains != nil && s.check && (pool.Cookie != "" || p.last("stick") != nil) {
+		drains.Refuse("a server that answers 404 is down, also for the clients that stick to it: use drover drain")
+	}
+
 	pool.Servers = append(pool.Servers, s.Server)
 	return err
 }

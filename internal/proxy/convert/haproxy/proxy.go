@@ -17,6 +17,7 @@ type proxy struct {
 	http, disabled bool
 	closed         bool // a refused line may be a guard
 	binds          []*line
+	familyRules    []model.Rule // for the binds with v6only
 	acls           map[string][]*line
 	rules          [phases][]*line
 	statsPath      *line

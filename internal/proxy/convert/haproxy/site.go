@@ -132,7 +132,7 @@ func (s scope) addSite() {
 
 	s.forbidDotSegments()
 	s.dropUnusedMaps()
-	s.SetRules(&s.site, s.out)
+	s.SetRules(&s.site, slices.Concat(s.familyRules, s.out))
 	s.site.Default.ErrorPages = append(s.site.Default.ErrorPages, errorPages(s.pages, nil)...)
 
 	if s.site.Listen != nil {

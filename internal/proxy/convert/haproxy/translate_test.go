@@ -19,6 +19,9 @@ func TestTranslations(t *testing.T) {
 		named = "http-response set-header A %s"
 		twin  = "\nserver t 192.0.2.1:80 backup "
 		table = "stick-table type ip size 1k store http_req_rate(1s),conn_rate(1m)\n"
+
+		drains = "option httpchk\nhttp-check disable-on-404"
+		twice  = "option tcp-check\ntcp-check send %s\ntcp-check expect string +\ntcp-check send QUIT"
 	)
 
 	folder := t.TempDir()
@@ -39,8 +42,20 @@ func TestTranslations(t *testing.T) {
 		{"keep-alive again", "option httpclose\noption http-keep-alive" + s + "max-reuse 4", "max_requests 5"},
 		{"buffer", "option http-buffer-request" + s, "buffer_requests"},
 		{"observe", s + "check observe layer7 error-limit 5", "failures 5|time 4s|status 500 502 503 504"},
-		{"socket", "bind /run/a.sock\nserver s unix@/run/b.sock", "listen unix:/run/a.sock|real_server unix:/run/b.sock"},
+		{"socket", "bind /run/a.sock mode 666\nserver s unix@/run/b.sock", "listen unix:/run/a.sock|real_server unix:/run/b.sock"},
 		{"private socket", "bind /run/a.sock mode 600" + s, "REFUSED|!unix:"},
+		{"socket by the umask", "bind /run/a.sock" + s, "REFUSED|!unix:"},
+		{"IPv6 alone", "bind :::81 v6only" + s, `when "{local_ip} {local_port}" "*.* 81"|deny all`},
+		{"IPv6 beside IPv4", "bind :::80 v6only" + s, "!deny"},
+		{"IPv6 alone in mode tcp", tcp + "bind :::81 v6only" + s, "REFUSED|!81"},
+		{"IPv6 alone behind a balancer", "bind :::81 v6only accept-proxy" + s, "REFUSED|!81"},
+		{"malformed requests", "option accept-invalid-http-request" + s, "REFUSED|!deny"},
+		{"no malformed requests", "no option accept-invalid-http-request" + s, "!deny"},
+		{"drain by 404", drains + s + "check", "HTTP_GET"},
+		{"drain by 404 with a cookie", drains + "\ncookie a insert" + s + "check cookie s", "REFUSED|HTTP_GET"},
+		{"drain by 404 with a table", drains + "\nstick on src" + s + "check", "REFUSED|HTTP_GET"},
+		{"dialog with Redis", fmt.Sprintf(twice, `PING\r\n`) + s + "check", "QUIT"},
+		{"dialog with another server", fmt.Sprintf(twice, "HELLO") + s + "check", "REFUSED|!QUIT"},
 		{"ports", "bind :81-82\nserver s 192.0.2.1", "192.0.2.1 80|192.0.2.1 81|192.0.2.1 82"},
 		{"template", "server-template s 5 app.example:80 weight 2", "real_server app.example 80|weight 2"},
 		{"statuses", "option httpchk\nhttp-check expect ! rstatus ^5" + s + "check", "status_code 100-499\n"},

@@ -41,8 +41,8 @@ type server struct {
 type listen struct {
 	*convert.Line
 	model.Listener
-	isDefault    bool
-	bothFamilies bool // ipv6only=off
+	isDefault bool
+	family    convert.Family // of a wildcard that takes only one
 }
 
 func (im *importer) newServer(block *directive) *server {
@@ -121,7 +121,7 @@ func listenAddress(text string) (string, error) {
 
 func (sv *server) readListen(d *directive) {
 	address, err := listenAddress(d.arg(0))
-	l := &listen{Line: d.Line, Listener: model.Listener{Address: address}}
+	l := &listen{Line: d.Line, Listener: model.Listener{Address: address}, family: family(d, address)}
 
 	if slices.Contains(d.args, "quic") {
 		d.Note("Drover has no HTTP/3, so clients stay with TCP")
@@ -146,9 +146,7 @@ func (sv *server) readListen(d *directive) {
 			l.AcceptProxy = convert.Everyone
 			d.Refuse("name the balancers after accept_proxy")
 			return
-		case "ipv6only":
-			l.bothFamilies = arg == "ipv6only=off"
-		case "http2", "reuseport", "backlog", "deferred", "so_keepalive", "rcvbuf", "sndbuf", "fastopen", "bind":
+		case "ipv6only", "http2", "reuseport", "backlog", "deferred", "so_keepalive", "rcvbuf", "sndbuf", "fastopen", "bind":
 		default:
 			d.Refuse("the proxy has nothing like %q", arg)
 			return
@@ -222,7 +220,6 @@ func (im *importer) joinListeners(servers []*server) {
 	}
 
 	for _, sv := range servers {
-		sv.noteFamilies()
 		sv.listens = slices.DeleteFunc(sv.listens, func(l *listen) bool {
 			l.TLS = tls[l.Address]
 			if l.TLS && (len(sv.settings.keys) == 0 || len(sv.settings.keys) != len(sv.settings.certificates)) {
@@ -233,16 +230,6 @@ func (im *importer) joinListeners(servers []*server) {
 
 			return l.Outcome == convert.Refused
 		})
-	}
-}
-
-// noteFamilies remarks on each joined listener that the server had for only one of IPv4 and IPv6.
-func (sv *server) noteFamilies() {
-	for _, l := range sv.listens {
-		twin := func(other *listen) bool { return other != l && other.Address == l.Address }
-		if strings.HasPrefix(l.Address, ":") && !l.bothFamilies && !slices.ContainsFunc(sv.listens, twin) {
-			l.Note(convert.BothFamilies)
-		}
 	}
 }
 
@@ -271,7 +258,7 @@ func (im *importer) addSites(servers []*server) {
 			ClientZone:        sv.settings.perClient.zone,
 		}
 
-		im.SetRules(&base, sv.rules)
+		im.SetRules(&base, append(sv.familyRules(servers), sv.rules...))
 		shareFiles(&base)
 
 		first := len(im.Config.Sites)

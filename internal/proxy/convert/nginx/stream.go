@@ -87,8 +87,13 @@ func (sv *server) addStreamSite() {
 	site.Guards = g
 	site.Default.Transfer.Tunnel = cmp.Or(sv.settings.use("proxy_timeout").time(), 10*time.Minute)
 
+	first := len(sv.Config.Sites)
 	for _, l := range sv.listens {
-		sv.addListener(site, len(sv.Config.Sites)-min(1, slices.Index(sv.listens, l)), site.Hosts, l.Listener)
+		if sv.hasOneFamily(l) {
+			l.Refuse("%v", convert.ErrOneFamily)
+		} else {
+			sv.addListener(site, first, site.Hosts, l.Listener)
+		}
 	}
 }
 

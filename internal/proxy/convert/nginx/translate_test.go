@@ -56,6 +56,11 @@ func TestRefusals(t *testing.T) {
 		{"HTTP/2 to a server", "server { location / { proxy_http_version 2; proxy_pass http://192.0.2.1; } }", "protocol http2"},
 		{"unknown hash key", "upstream u { hash $pid; server 192.0.2.1; } server { location / { proxy_pass http://u; } }", "hash: "},
 		{"hash in a stream", "stream { upstream u { hash $remote_port; server 192.0.2.1:1; } server { listen 1; proxy_pass u; } }", "hash: "},
+		{"a name for each family", "server { listen 80; server_name a; } server { listen [::]:80; server_name a; }", "join the two"},
+		{"a default for each family", "server { listen 80; server_name a; } server { listen [::]:80; }", "join the two"},
+		{"a stream for one family", "http { server { } } stream { server { listen [::]:1; proxy_pass 192.0.2.1:1; } }", "both IPv4 and IPv6"},
+		{"one block is recursive", "set_real_ip_from 192.0.2.0/24; real_ip_header X-Forwarded-For; server { real_ip_recursive on; } " +
+			"server { server_name a; deny 192.0.2.1; }", "another block has real_ip_recursive"},
 		{"limit by host", zones + "server { limit_req zone=host; }", "whose key"},
 		{"limit by a path that moves", zones + "server { limit_req zone=u; location / { rewrite ^ /a break; } }", "whose key"},
 		{"limit for all and for some", zones + "server { limit_req zone=all; limit_req zone=r; }", "count for two"},
@@ -69,6 +74,7 @@ func TestRefusals(t *testing.T) {
 
 func TestTranslations(t *testing.T) {
 	const pass, two = " proxy_pass http://192.0.2.1; ", "upstream u { server 192.0.2.1 max_fails=2; server 192.0.2.2; } "
+	const byOrigin = "if ($http_origin) { set $v 1; } add_header V $v;"
 	in := func(lines string) string { return "server { root /w; location /a { " + lines + " } }" }
 	for _, row := range []struct{ name, text, want string }{
 		{"buffering", in(pass), "buffer_requests"},
@@ -91,6 +97,10 @@ func TestTranslations(t *testing.T) {
 			"path /b* { status 403 } path /* { error_page 403",
 		},
 		{"nginx 1.29", "upstream u { server 192.0.2.1; keepalive 0; } server { http2 on; location / { proxy_pass http://u; } }", "reuse off"},
+		{"IPv6 alone", "server { listen [::]:81; root /w; }", `when "{local_ip} {local_port}" "*.* 81" { deny all`},
+		{"IPv4 beside a default for both", "server { listen 81; listen [::]:81; } server { listen 81; server_name a; root /w; }", `"*:* 81" { deny all`},
+		{"both families in one line", "server { listen [::]:81 ipv6only=off; root /w; }", "listen 81 max_body 1M files"},
+		{"last address of a list", "server { set_real_ip_from 192.0.2.0/24; real_ip_header X-Forwarded-For; }", "client_ip_header X-Forwarded-For"},
 		{"relative root", "server { root w; }", "/usr/share/nginx/w"},
 		{"empty_gif", in("empty_gif;"), `L\x01\x00;" type image/gif`},
 		{"empty_gif refuses POST", in("empty_gif;"), "method not GET HEAD { path /a* { status 405"},
@@ -107,6 +117,9 @@ func TestTranslations(t *testing.T) {
 			`no_store "{query.a}" "{map.rewritten}"`,
 		},
 		{"variable that is set again", "server { location /a { set $v 1; try_files $uri @b; } location @b { set $v 2; return 200 $v; } }", "text 2"},
+		{"default in the server", "server { set $v 0; location /a { set $v 1;" + pass + "} location /b { return 200 $v; } }", "text 0"},
+		{"the same if in two locations", "server { location /a { " + byOrigin + pass + "} location /b { " + byOrigin + pass + "} }", "add_header V"},
+		{"variables of one script", `server { if ($uri ~ a) { set $v a; } if ($args) { set $v "${v}b"; } if ($v = ab) { return 204; } }`, "status 204"},
 		{"delay", zones + in("limit_req zone=r burst=5 delay=2;"), "burst 3 queue 3"},
 		{
 			"limit_conn of a server", "limit_conn_zone $remote_addr zone=c:1m; limit_conn c 1; server { limit_conn c 9; }",
