@@ -13,10 +13,9 @@ import (
 func (sc *script) branch(d *directive, ways []way) ([]way, error) {
 	t, err := sc.readTest(d)
 	name := variableName(t.word)
-	_, own := sc.vars[name]
 	if err != nil {
 		return ways, err
-	} else if own && !t.onFile() && sc.rewrites && name != "uri" && !isGroup(name) && sc.moves(t.subject) {
+	} else if !t.onFile() && sc.rewrites && name != "uri" && !isGroup(name) && sc.isStale(name) {
 		return ways, errors.New(staleValue) //nolint:staticcheck // it begins with a name
 	}
 

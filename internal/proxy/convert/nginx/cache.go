@@ -76,8 +76,7 @@ func (sv *server) bypassAfterRewrite(s *scope, a *model.Actions) {
 	lines := slices.Concat(set.lists[module+"_cache_bypass"], set.lists[module+"_no_cache"])
 
 	i := slices.IndexFunc(lines, func(d *directive) bool {
-		names := variable.FindAllString(strings.Join(d.args, " "), -1)
-		return slices.ContainsFunc(names, func(name string) bool { return s.moves(s.vars[variableName(name)]) })
+		return slices.ContainsFunc(d.inputs(), s.isStale)
 	})
 
 	switch {

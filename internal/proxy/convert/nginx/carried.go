@@ -88,17 +88,39 @@ func origin(script []*directive, name string) (lines, names []string) {
 			continue
 		}
 
-		statement.walk(func(d *directive) {
-			line := d.name + " " + strings.Join(d.args, " ")
-			lines = append(lines, line)
-
-			for _, used := range variable.FindAllString(line, -1) {
-				names = append(names, variableName(used))
-			}
-		})
+		statement.walk(func(d *directive) { lines = append(lines, d.name+" "+strings.Join(d.args, " ")) })
+		names = append(names, statement.inputs()...)
 	}
 
 	return lines, names
+}
+
+// inputs returns the variables that a directive and its block name.
+func (d *directive) inputs() (names []string) {
+	d.walk(func(d *directive) {
+		for _, used := range variable.FindAllString(strings.Join(d.args, " "), -1) {
+			names = append(names, variableName(used))
+		}
+	})
+	return names
+}
+
+// isStale reports whether a script has set a variable by the path or query, or a map reads such a variable. After a
+// rewrite, nginx still has the old value, and Drover would compute a new one.
+func (s *scope) isStale(name string) bool {
+	names := []string{name}
+	for i := 0; i < len(names); i++ {
+		if s.moves(s.vars[names[i]]) {
+			return true
+		}
+
+		if table := s.blocks[names[i]]; table != nil {
+			isKnown := func(input string) bool { return slices.Contains(names, input) || isGroup(input) }
+			names = append(names, slices.DeleteFunc(table.inputs(), isKnown)...)
+		}
+	}
+
+	return false
 }
 
 // rewrites reports whether a rewrite makes nginx pick a location anew.

@@ -61,6 +61,7 @@ func TestRefusals(t *testing.T) {
 		{"a stream for one family", "http { server { } } stream { server { listen [::]:1; proxy_pass 192.0.2.1:1; } }", "both IPv4 and IPv6"},
 		{"one block is recursive", "set_real_ip_from 192.0.2.0/24; real_ip_header X-Forwarded-For; server { real_ip_recursive on; } " +
 			"server { server_name a; deny 192.0.2.1; }", "another block has real_ip_recursive"},
+		{"map of a value before a rewrite", "map $v $m { /a 1; } server { set $v $uri; rewrite ^/a /b; if ($m) { return 403; } }", staleValue},
 		{"limit by host", zones + "server { limit_req zone=host; }", "whose key"},
 		{"limit by a path that moves", zones + "server { limit_req zone=u; location / { rewrite ^ /a break; } }", "whose key"},
 		{"limit for all and for some", zones + "server { limit_req zone=all; limit_req zone=r; }", "count for two"},
@@ -116,6 +117,12 @@ func TestTranslations(t *testing.T) {
 			"cache after a rewrite", "server { set $v $arg_a; rewrite ^/b /a; location / { proxy_cache c; proxy_no_cache $v;" + pass + "} }",
 			`no_store "{query.a}" "{map.rewritten}"`,
 		},
+		{
+			"map for the cache after a rewrite",
+			"map $v $m { 1 1; } server { set $v $arg_a; rewrite ^/b /a; location / { proxy_cache c; proxy_no_cache $m;" + pass + "} }",
+			`no_store "{map.m}" "{map.rewritten}"`,
+		},
+		{"map of the path after a rewrite", "map $uri $m { /c 1; } server { rewrite ^/b /a; location / { if ($m) { return 204; } } }", "status 204"},
 		{"variable that is set again", "server { location /a { set $v 1; try_files $uri @b; } location @b { set $v 2; return 200 $v; } }", "text 2"},
 		{"default in the server", "server { set $v 0; location /a { set $v 1;" + pass + "} location /b { return 200 $v; } }", "text 0"},
 		{"the same if in two locations", "server { location /a { " + byOrigin + pass + "} location /b { " + byOrigin + pass + "} }", "add_header V"},
