@@ -85,7 +85,7 @@ func (im *importer) limitClients() {
 		limited = limited && p.maxConn > 0
 		if p.http {
 			header = max(header, cmp.Or(p.request, p.client))
-			idle = max(idle, cmp.Or(p.keepAlive, p.request, p.client))
+			idle = max(idle, p.idleTimeout())
 		}
 
 		// Without timeout client, HAProxy has no timer for the other two.
@@ -113,3 +113,9 @@ func (im *importer) limitClients() {
 }
 
 const maxConnections = 10_000_000
+
+// idleTimeout returns how long a client's connection may wait for its next request. The client's timeout runs meanwhile too.
+func (t timeouts) idleTimeout() time.Duration {
+	idle := cmp.Or(t.keepAlive, t.request, t.client)
+	return min(idle, cmp.Or(t.client, idle))
+}

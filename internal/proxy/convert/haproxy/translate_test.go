@@ -114,6 +114,8 @@ func TestTranslations(t *testing.T) {
 		{"two methods", "option httpchk\nhttp-check connect\nhttp-check send meth GET\nhttp-check connect" + s + "check", "REFUSED|check_request GET"},
 		{"WebSocket check", "option httpchk\nhttp-check send hdr Upgrade websocket" + s + "check", "REFUSED"},
 		{"upload without a server's timeout", "timeout client 5m" + s, "client_read_timeout 5min"},
+		{"idle within the client's timeout", "timeout client 5m\ntimeout http-keep-alive 1h" + s, "idle_timeout 5min"},
+		{"idle before the client's timeout", "timeout client 5m\ntimeout http-keep-alive 7s" + s, "idle_timeout 7s"},
 		{"header timeout", "timeout client 5m" + s, "header_timeout 5min"},
 		{"log", "log stdout local0\nlog-format %ci:%ST:%tsc" + s, "{client_ip}:{status}:-"},
 	} {
