@@ -23,9 +23,10 @@ var known = []difference{
 		},
 	},
 	{
-		"a silent client gets 408", "nginx closes without a word. HAProxy blames the server if its timeout ends first.",
+		"a silent client gets 408", "nginx closes without a word. HAProxy may blame the server, or pass on its answer to the cut request.",
 		"response", func(tr trial, peer, drover report) bool {
-			return drover["response"] == "own 408" && (peer["response"] == "cut" || peer["response"] == "own 504")
+			gaveUp := peer["response"] == "cut" || peer["response"] == "own 504" || strings.HasSuffix(peer["request"], " cut")
+			return drover["response"] == "own 408" && gaveUp
 		},
 	},
 	{
@@ -68,6 +69,22 @@ var known = []difference{
 		"a buffered body has a length", "With option http-buffer-request, HAProxy passes chunks on.",
 		"framing", func(tr trial, peer, _ report) bool {
 			return strings.Contains(tr.text, "http-buffer-request") && peer["framing"] == "[chunked] -1"
+		},
+	},
+	{
+		"a whole body can be repeated", "The peer repeats no body that it has passed on in parts, even if its file allows the retry.",
+		"servers, response, framing", func(tr trial, peer, drover report) bool {
+			e, _ := tr.play.(exchange)
+			allowed := strings.Contains(tr.text, "retry-on") || strings.Contains(tr.text, "proxy_request_buffering off") && e.Method == "PUT"
+			inParts := e.Expect || e.Size > 16<<10
+			return allowed && inParts && len(peer["servers"]) == 1 && len(drover["servers"]) > 1
+		},
+	},
+	{
+		"sockets may hold a whole body", "A server that wakes up after the timeout reads whatever the kernel has taken.",
+		"request", func(tr trial, peer, drover report) bool {
+			e, _ := tr.play.(exchange)
+			return slices.Contains(e.Answers, "deaf") && e.Size < large && peer["response"] == drover["response"]
 		},
 	},
 	{
