@@ -52,6 +52,9 @@ func TestGenerated(t *testing.T) { compareGenerated(t, 1, 1) }
 // This seed gives a rule with more words than a line of HAProxy can have.
 func TestLongRule(t *testing.T) { compareGenerated(t, 365468091, 1) }
 
+// This seed gives an exclusive guard that matches a Host header only without its port.
+func TestHostWithPort(t *testing.T) { compareGenerated(t, 887924801, 1) }
+
 func TestSlowGenerated(t *testing.T) {
 	tier.Slow(t)
 	compareGenerated(t, chosenSeed(), *seeds)

@@ -238,16 +238,5 @@ func (r *rule) mayHoldAt(v *view, path string) bool {
 			return false
 		}
 	}
-	return !r.exclusive || !anyHolds(r.earlier, *v, path)
-}
-
-func anyHolds(rules []rule, v view, path string) bool {
-	v.path = path
-	for i := range rules {
-		if rules[i].holds(&v) {
-			return true
-		}
-	}
-
-	return false
+	return !r.exclusive || !r.yields(v, path)
 }

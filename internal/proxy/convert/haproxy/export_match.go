@@ -71,6 +71,24 @@ type reading struct {
 	covering bool   // a path also stands for what a guard on it covers
 	loose    bool   // queries and cookies are decoded as in PHP, and a repeated header or cookie may have any value
 	parts    bool   // one parameter of a query, one element of a header, or a host without its port may match
+	bareHost bool   // the Host header is read in lower case, and without its port
+}
+
+// rule returns the variable that has the first block which matches with the reading's path and host.
+func (r reading) rule() string {
+	if r.bareHost {
+		return ruleBy[r.path] + "_by_host"
+	}
+	return ruleBy[r.path]
+}
+
+func isHostHeader(c model.Condition) bool {
+	return c.On == model.Header && strings.EqualFold(c.Name, "Host")
+}
+
+// demandsHost reports whether a block needs a certain Host header.
+func (b *block) demandsHost() bool {
+	return slices.ContainsFunc(b.When, func(c model.Condition) bool { return isHostHeader(c) && !c.Not })
 }
 
 // Converters of HAProxy. url_dec fails on a malformed escape, so decodeForm first escapes its percent sign.
@@ -135,11 +153,10 @@ func (e *exporter) tests(when []model.Condition, r reading) string {
 
 		default:
 			fetch := "req.fhdr(" + c.Name + ")"
-			if r.parts && !c.Not {
+			if byParts := r.parts && !c.Not; isHostHeader(c) && (byParts || r.bareHost) {
+				fetch = "var(txn.host)"
+			} else if byParts {
 				fetch = "req.hdr(" + c.Name + ")"
-				if strings.EqualFold(c.Name, "Host") {
-					fetch = "var(txn.host)"
-				}
 			}
 
 			test = match(quote(fetch), c.Patterns, c.IgnoreCase)
@@ -186,7 +203,14 @@ func (e *exporter) own(b *block, when []model.Condition, r reading) string {
 	if !b.Guards.Exclusive {
 		return e.tests(when, r)
 	}
-	return both(e.tests(when, r), fmt.Sprintf("{ var(%s) -m int ge %d }", ruleBy[r.path], b.id))
+
+	noEarlier := func(r reading) string { return fmt.Sprintf("{ var(%s) -m int ge %d }", r.rule(), b.id) }
+	tests := both(e.tests(when, r), noEarlier(r))
+	if r.parts && b.demandsHost() {
+		tests = both(tests, noEarlier(reading{path: r.path, bareHost: true}))
+	}
+
+	return tests
 }
 
 // valueOf returns the variable that has the text of a condition's template.

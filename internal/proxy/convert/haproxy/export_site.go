@@ -158,11 +158,11 @@ func (e *exporter) chooseSite(sites []*model.Site) {
 	e.line("http-request return status 404 if !{ var(txn.site) -m found }")
 }
 
-// choose stores the first block that matches, with one reading of the path.
-func (e *exporter) choose(in string, blocks []*block, path string) {
+// choose stores the first block that matches, with one reading.
+func (e *exporter) choose(in string, blocks []*block, r reading) {
 	for _, b := range blocks {
 		e.line("http-request set-var(%s) int(%d) if %s !{ var(%[1]s) -m found } %[4]s",
-			ruleBy[path], b.id, in, e.tests(b.When, reading{path: path}))
+			r.rule(), b.id, in, e.tests(b.When, r))
 	}
 }
 
@@ -171,9 +171,13 @@ var ruleBy = map[string]string{"txn.path": "txn.rule", "txn.loose": "txn.loose_r
 
 // site picks the first block that matches, and adds the guards of all blocks.
 func (e *exporter) site(in string, blocks []*block) {
-	e.choose(in, blocks, "txn.path")
+	e.choose(in, blocks, reading{path: "txn.path"})
 	if slices.ContainsFunc(blocks, func(b *block) bool { return b.Guards.Exclusive }) {
-		e.choose(in, blocks, "txn.loose")
+		e.choose(in, blocks, reading{path: "txn.loose"})
+	}
+	if slices.ContainsFunc(blocks, func(b *block) bool { return b.Guards.Exclusive && b.demandsHost() }) {
+		e.choose(in, blocks, reading{path: "txn.path", bareHost: true})
+		e.choose(in, blocks, reading{path: "txn.loose", bareHost: true})
 	}
 
 	counters := 0

@@ -26,3 +26,17 @@ func TestExportNamesTheLimitThatItLacks(t *testing.T) {
 		}
 	}
 }
+
+func TestExclusiveGuardLooksAtTheBareHost(t *testing.T) {
+	for condition, want := range map[string]bool{"when_header Host a": true, "when_header not Host a": false, "when_header X-A a": false} {
+		c, _, err := proxyconf.Parse("conf", "drover {\nsite * {\nstatus 204\n"+condition+" {\ndeny all\nexclusive\n}\n}\n}")
+		must.NoError(t, err)
+		text, _ := Export(c)
+
+		for _, part := range []string{"set-var(txn.rule_by_host)", "set-var(txn.loose_rule_by_host)", "{ var(txn.rule_by_host) -m int ge"} {
+			if strings.Contains(text, part) != want {
+				t.Errorf("%s: want %q to be there: %t\n%s", condition, part, want, text)
+			}
+		}
+	}
+}
