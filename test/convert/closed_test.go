@@ -45,7 +45,7 @@ func tryDamaged(t *testing.T, first, count uint64) {
 // may define the variable in a log's name, and the environment the one in an unused ACL.
 func worksElsewhere(s source, refusal error) bool {
 	for _, row := range []struct{ complaint, line string }{
-		{`host not found in upstream|could not resolve address|bind\(\) to|cannot bind socket`, ``},
+		{`host not found in|could not resolve address|bind\(\) to|cannot bind socket`, ``},
 		{`unknown "\w+" variable`, `access_log \S*\$\w`},
 		{`missing fetch method`, `acl \S+ "\$UNSET"`},
 	} {

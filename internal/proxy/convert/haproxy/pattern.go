@@ -49,6 +49,12 @@ func (f *fetch) match(c model.Condition, values []string) (choice, error) {
 		return nil, errors.New("the proxy matches decoded paths: write the pattern without % escapes")
 	}
 
+	for _, value := range values {
+		if err := convert.CheckAnchors(value); err != nil && f.method == "reg" {
+			return nil, err
+		}
+	}
+
 	mindsCase := !c.IgnoreCase
 	c.IgnoreCase = c.IgnoreCase || f.lower
 

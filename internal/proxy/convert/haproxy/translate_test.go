@@ -69,6 +69,8 @@ func TestTranslations(t *testing.T) {
 		{"missing page", "errorfile 503 none" + s, "REFUSED|!error_page"},
 		{"errorloc", "errorloc303 500 /oops" + s, "error_page 500 redirect /oops as 303"},
 		{"expression", `http-request deny if { path_reg ^/\d+$ }` + s, "path_regex|deny all"},
+		{"repeated anchor", "http-request deny if { path_reg ^/a$* }" + s, "REFUSED|deny all"},
+		{"the same signs in a text", "http-request deny if { path_sub $* }" + s, "deny all"},
 		{"parameter", "http-request deny if { urlp(a) b }" + s, "query a=b "},
 		{"count", "http-request deny if { req.hdr_cnt(a) eq 0 }" + s, "when_header not a"},
 		{"rewrite", `http-request replace-path /a(.)b /\1` + s, `regex /a(.)b "/{1}"|rewrite "{map.path1}{query_suffix}"`},

@@ -36,6 +36,10 @@ func readPattern(text string, fold bool) (p pattern, err error) {
 		return pattern{}, fmt.Errorf("%q: expected a regular expression that RE2 can say", text)
 	}
 
+	if err := convert.CheckAnchors(p.text); err != nil {
+		return pattern{}, err
+	}
+
 	p.groups = re.SubexpNames()
 	return p, nil
 }

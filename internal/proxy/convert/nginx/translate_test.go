@@ -153,6 +153,7 @@ func TestDoubtfulLinesClose(t *testing.T) {
 	for name, lines := range map[string]string{
 		"TLS 1.3 alone":              "ssl_protocols TLSv1.3;",
 		"repeated slashes":           "merge_slashes off;",
+		"repeated anchor":            "location ~ ^?/a { }",
 		"lookbehind":                 "location ~ ^/a(?<!b) { }",
 		"value before a rewrite":     "set $v $uri; rewrite ^/a /b; location / { if ($v = /a) { return 403; } }",
 		"value for a label":          "set $v 0; location /a { set $v 1; try_files $uri @b; } location @b { if ($v) { return 403; } }",
