@@ -148,6 +148,15 @@ func widerGuard(t *testing.T, r request, status int) bool {
 	}
 
 	path, query, _ := strings.Cut(r.URI, "?")
+
+	// In nginx, the folder's location may answer OPTIONS before its guards.
+	folder := r
+	folder.Method = "GET"
+	folder.URI = path + "/?" + query
+	if r.Method == "OPTIONS" && status == 403 && send(t, folder).Status == status {
+		return true
+	}
+
 	others := []string{path + "/"}
 	for i := 1; i < len(path); i++ {
 		if path[i] == '/' {
