@@ -14,12 +14,13 @@ func TestServerForbids(t *testing.T) {
 		"X-Accel-Expires: 60|X-Accel-Expires: 0",
 		"Cache-Control: no-cache|Last-Modified: Mon, 01 Jan 1990 00:00:00 GMT",
 		"X-Personal: 1",
+		"X-Own: 1",
 		"Cache-Control: no-cache|X-Accel-Expires: 60",
 		"Cache-Control: public; max-age=0",
 		"Cache-Control: max-age=60, public s-maxage=0",
 	} {
 		run(t, response, func(r *rig) {
-			r.actions.CacheNoStoreLate = []route.Template{must.Get(route.ParseTemplate("{response.X-Personal}"))}
+			r.actions.CacheNoStoreLate = []route.Template{must.Get(route.ParseTemplate("{response.X-Personal}{upstream.X-Own}"))}
 			r.actions.AccelRedirect = new(true)
 			r.response = response
 			r.expect("", "miss 200 1")

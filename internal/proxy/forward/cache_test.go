@@ -33,6 +33,12 @@ func TestCache(t *testing.T) {
 		r.check("status", r.get("/").status, 403)
 	})
 
+	inMemory(t, "no_store knows the server", func(r *rig) {
+		r.addCountingServer("")
+		r.site.Default.Cache.NoStore = []model.Template{"{server}"}
+		r.check("bodies", r.get("/").body+r.get("/").body, "12")
+	})
+
 	inMemory(t, "the persistence cookie and header edits are not stored", func(r *rig) {
 		r.addCountingServer("")
 		r.pool.Cookie = "SRV"

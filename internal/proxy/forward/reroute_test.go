@@ -104,6 +104,7 @@ func TestRules(t *testing.T) {
 		{"a map has a default", mapping, "GET /", "200 none", ""},
 		{"HTML is escaped", `status 200 template "<b>{clean_path}" type text/html`, "GET /%3Ci%3E", "200 <b>/&lt;i&gt;", ""},
 		{"no response", `close`, "GET /", "0 ", ""},
+		{"a block inherits a rewrite for the server", `pool web; rewrite /ok for_server; path /a { header X-A "{path}" }`, "GET /a", "200 GET /ok", "X-A: /a"},
 		{"a charset is added", `pool web; charset gbk`, "GET /", "200 GET /", "Content-Type: text/html; charset=gbk"},
 		{"a response's header is a variable", `pool web; header X-A "{response.content-type} {server}"`, "GET /", "200 GET /", "X-A: text/html 198.51.100.1:80"},
 

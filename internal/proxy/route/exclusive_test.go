@@ -40,3 +40,14 @@ func TestExclusiveGuardYieldsUnderItsReadingOfTheHost(t *testing.T) {
 		}
 	}
 }
+
+func TestExclusiveGuardYieldsUnderItsReadingOfThePath(t *testing.T) {
+	closed := model.Guards{Deny: networks("0.0.0.0/0"), Exclusive: true}
+	table := compile(t, model.Site{Rules: []model.Rule{{When: paths("/a/open")}, {When: paths("/a/*"), Guards: closed}}})
+
+	for path, want := range map[string]bool{"/a;x/open": false, "/a;x/other": true} {
+		if got := table.Lookup(get(path)).Forbidden; got != want {
+			t.Errorf("%s: refused is %t", path, got)
+		}
+	}
+}

@@ -32,7 +32,7 @@ func TestTranslations(t *testing.T) {
 	// stands for a refused line.
 	for _, row := range []struct{ name, lines, want string }{
 		{"usual retries", s, "request_retries 3|retry_when connect\n|!retry_methods"},
-		{"retry-on", "retry-on response-timeout 503" + s, "retry_when timeout\n|retry_on 503|retry_methods all"},
+		{"retry-on", "retry-on response-timeout 503" + s, "retry_when timeout\n|retry_on 503|retry_methods all|retry_budget off|retry_server same"},
 		{"a server twice", s + "\nserver t 192.0.2.1:80 weight 2", "weight 3"},
 		{"no retries", "retry-on none" + s, "retry_when never|!retry_methods"},
 		{"each side", "timeout client 15min\ntimeout server 2s" + s, " timeout 2s|client_write_timeout 15min|!client_read_timeout|tunnel_timeout 2s"},
