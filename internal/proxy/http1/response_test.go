@@ -70,6 +70,14 @@ var responses = []struct{ name, text, want string }{
 	{"304", "HTTP/1.1 304 x|Content-Length: 5||", "304  4s"},
 	{"204 with a length", "HTTP/1.1 204 x|Content-Length: 5||", "204  0s"},
 	{"two blanks before the status", "HTTP/1.1  200 OK||", "200  0s"},
+	{"no blank after the status", "HTTP/1.1 200OK||", "200  0s"},
+	{"a line without a colon", "HTTP/1.1 200 OK|stray||", "200  0s"},
+	{"no coding", "HTTP/1.1 200 OK|Transfer-Encoding: identity||a", "200 a 0s"},
+	{"a later version", "HTTP/2.0 200 OK|Content-Length: 1||a", "200 a 4s"},
+	{"two CRs", "HTTP/1.1 200 OK|Content-Length: 1\r||a", "200 a 4s"},
+	{"bare LF around a chunk", chunked + "1\na\n0\n\n", "200 a 0s"},
+	{"bare LF after a chunk", chunked + "1|a\n0||", "200 a 0s"},
+	{"bare LF in trailers", chunked + "0|A: b\n\n", "200  0s"},
 	{"a control byte in a value", "HTTP/1.1 200 OK|Set-Cookie: a=b\x01c||", "200  0s"},
 	{"large headers", "HTTP/1.1 200 OK|A: " + strings.Repeat("x", 200<<10) + "||", "200  0s"},
 	{"blanks after a chunk's size", chunked + "1 ;a=b|a|A\t|0123456789|0||", "200 a0123456789 0s"},
@@ -138,7 +146,14 @@ func TestChunksAreNotHeldBack(t *testing.T) {
 
 // stricter matches net/http's errors for what nginx and HAProxy accept, and for announced trailers,
 // which we pass on unread.
-var stricter = regexp.MustCompile(`bad trailer key|malformed MIME header line|invalid byte in chunk length|too much non-data|chunk length too large|line too long`)
+var stricter = regexp.MustCompile(`bad trailer key|malformed MIME header|malformed HTTP status code "\d{3}\D|` +
+	`invalid byte in chunk length|too much non-data|chunk length too large|line too long|unsupported transfer encoding: "(?i:identity)"`)
+
+// needsCRLF matches net/http's errors for a bareLF in a chunked body, which nginx accepts too.
+var (
+	needsCRLF = regexp.MustCompile(`ends with bare LF|malformed chunked encoding|suspiciously long trailer|EOF reading trailer|unexpected EOF`)
+	bareLF    = regexp.MustCompile(`[^\r]\n`)
+)
 
 // FuzzResponse checks that net/http reads the same in a response that we accept, and ends at the same byte.
 func FuzzResponse(f *testing.F) {
@@ -163,9 +178,12 @@ func FuzzResponse(f *testing.F) {
 			t.Fatalf("net/http: %v", err)
 		}
 
+		afterHead, _ := theirs.Peek(theirs.Buffered())
+		hasBareLF := bareLF.Match(afterHead) || strings.Contains(got.Body, "\r") // a chunk may end with the CR
+
 		body, err := io.ReadAll(response.Body)
 		if err != nil {
-			if stricter.MatchString(err.Error()) {
+			if stricter.MatchString(err.Error()) || hasBareLF && needsCRLF.MatchString(err.Error()) {
 				return
 			}
 			t.Fatalf("net/http: %v", err)
