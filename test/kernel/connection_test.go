@@ -103,16 +103,30 @@ func balance(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr
 	run(ctx, t, cluster, lab.Director, "sh", "-ec", "printf %s '"+rules+"' | ipvsadm -R")
 }
 
+// lastPort is the client's port in ask's last connection. The kernel may pick a port twice, and a director that still knows the
+// first connection then keeps its server, as ip_vs does.
+var lastPort = 20000
+
 // ask returns the number of answers from each server.
 func ask(ctx context.Context, t *testing.T, cluster *lab.Lab, vip netip.Addr) map[string]int {
 	t.Helper()
 
 	url := "http://" + netip.AddrPortFrom(vip, 80).String() + "/"
-	answers := map[string]int{}
+	request := []string{"-sS", "-g", "--noproxy", "*", "--max-time", "60", "-H", "Connection: close", url}
 
 	// One curl makes all connections, because it is slow to start.
-	curl := []string{"curl", "-sS", "-g", "--noproxy", "*", "--max-time", "60", "-H", "Connection: close"}
-	for line := range strings.Lines(run(ctx, t, cluster, lab.Client, append(curl, slices.Repeat([]string{url}, requests)...)...)) {
+	curl := []string{"curl"}
+	for i := range requests {
+		if i > 0 {
+			curl = append(curl, "--next")
+		}
+
+		lastPort++
+		curl = slices.Concat(curl, request, []string{"--local-port", strconv.Itoa(lastPort)})
+	}
+
+	answers := map[string]int{}
+	for line := range strings.Lines(run(ctx, t, cluster, lab.Client, curl...)) {
 		server, _, _ := strings.Cut(line, ":") // "rs1: client 203.0.113.10:49152, ..."
 		answers[server]++
 	}
