@@ -111,6 +111,16 @@ func TestEveryKindOfVIP(t *testing.T) {
 	}
 }
 
+func TestLogExplainsServiceVIPs(t *testing.T) {
+	t.Parallel()
+
+	for services, explained := range map[string]bool{`[]`: false, `[{"vip":"192.0.2.100"}]`: true} {
+		s := newStillSite(t, answer("GET /v1/vrrp", `[]`), answer("GET /v1/vips", services), answer("GET /v1/marks", `[]`))
+		s.learnServiceVIPs(t.Context())
+		equal(t, "the log names --on-vips with "+services, explained, strings.Contains(s.text("log"), "--on-vips"))
+	}
+}
+
 func TestServiceVIPsOnIPVS(t *testing.T) {
 	t.Parallel()
 

@@ -36,6 +36,8 @@ func TestPastedWarnings(t *testing.T) {
 
 	for text, want := range map[string]string{
 		"a b # it’s – fine":    "",
+		"a # b\u2028c":         "the text after U+2028 or U+2029 is still part of the comment: use a plain line end",
+		"a # b\u2029c":         "the text after U+2028 or U+2029 is still part of the comment: use a plain line end",
 		"@other a “b”":         "",
 		"@one\u200b a":         "@one\u200b: U+200B is a zero-width space: delete it",
 		"a \"/bin/test –d /\"": "a: U+2013 (–) is a long dash: type - instead",

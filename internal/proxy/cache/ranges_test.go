@@ -53,6 +53,20 @@ func TestRangesFill(t *testing.T) {
 		r.expect("Range: bytes=2-", "hit 206 lm")
 	})
 
+	run(t, "another unit", func(r *rig) {
+		ranges := r.serveRanges("film")
+		r.expect("Range: bytes=0-1", "miss 206 fi")
+		r.fetch(page, "Range: items=0-1")
+		r.equal(fmt.Sprint(*ranges), "[bytes=0-1 items=0-1]")
+	})
+
+	run(t, "a part says nothing about another visitor's file", func(r *rig) {
+		ranges := r.serveRanges("film")
+		r.expect("Range: bytes=0-1", "miss 206 fi")
+		r.expect("Range: bytes=2-|Cookie: id=1", "miss 206 lm")
+		r.equal(fmt.Sprint(*ranges), "[bytes=0-1 bytes=2-]")
+	})
+
 	for name, row := range map[string]struct {
 		response string
 		size     int

@@ -78,3 +78,28 @@ func TestAccelLimitRate(t *testing.T) {
 		})
 	}
 }
+
+// nginx ignores these headers in the answer to an auth_request.
+func TestAuthServerSetsNoCharset(t *testing.T) {
+	inMemory(t, "", func(r *rig) {
+		r.site.Default.AccelRedirect = new(true)
+		r.site.Guards.AuthRequest = &model.AuthRequest{URI: "/auth"}
+		r.addServer(func(w http.ResponseWriter, q *http.Request) {
+			w.Header().Set("Content-Type", "text/html")
+			if q.URL.Path == "/auth" {
+				w.Header().Set(model.AccelCharset, "gbk")
+			}
+		})
+
+		r.check("type", r.get("/").header.Get("Content-Type"), "text/html")
+	})
+}
+
+func TestUpstreamHeaderEndsWithItsPool(t *testing.T) {
+	inMemory(t, "", func(r *rig) {
+		r.useSite(`pool web; accel_redirect; request_header X-Var "[{upstream.Content-Type}]"`)
+		r.addEcho()
+
+		r.check("body", r.get("/", "X-Accel: /ok").body, "GET /ok []")
+	})
+}

@@ -251,6 +251,21 @@ func TestSendProxy(t *testing.T) {
 	}
 }
 
+func TestAnyName(t *testing.T) {
+	for name, want := range map[string]int{"": 502, model.AnyName: 200} {
+		inMemory(t, name, func(r *rig) {
+			server := &httptest.Server{Listener: r.addListener()} // Its certificate lacks this address.
+			server.Config = &http.Server{ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelError), Handler: saying("ok")}
+			server.StartTLS()
+			r.Cleanup(server.Close)
+
+			ca := r.file("ca.pem", string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})))
+			r.pool.TLS = &model.ServerTLS{CAFile: ca, Name: name}
+			r.check("status", r.get("/").status, want)
+		})
+	}
+}
+
 func TestServerTLS(t *testing.T) {
 	for _, protocol := range []model.Protocol{model.HTTP1, model.HTTP2} {
 		r := newRig(t, true)

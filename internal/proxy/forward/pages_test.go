@@ -37,6 +37,17 @@ func TestPageThatLinksToAScript(t *testing.T) {
 	}
 }
 
+func TestSorryPageThatLinksToAScript(t *testing.T) {
+	r := newRig(t, false)
+	r.pool.Protocol = model.FCGI
+	r.pool.SorryPage = filepath.Join(t.TempDir(), "sorry.html")
+	r.must(os.Symlink(r.file("sorry.php", "<?php"), r.pool.SorryPage))
+	r.site.Rules = []model.Rule{{When: whenPath("/a")}}
+
+	_, err := New(Options{}).Prepare(&r.config)
+	r.check("errors about the page", strings.Count(fmt.Sprint(err), "whose source would be sent"), 1)
+}
+
 // An error page would need no body, but something else may become of the response.
 func TestUnreadableError(t *testing.T) {
 	for _, framing := range []string{"Content-Length: 1|Content-Length: 2||", "Content-Length: 9||"} {

@@ -109,6 +109,12 @@ func TestRules(t *testing.T) {
 		{"a response's header is a variable", `pool web; header X-A "{response.content-type} {server}"`, "GET /", "200 GET /", "X-A: text/html 198.51.100.1:80"},
 
 		{"an error page is a file of the site", `files ROOT; error_page 404 405 reroute /404.html`, "GET /none|Range: bytes=0-0", "404 lost", "Cache-Control: "},
+		{"it offers no ranges", `files ROOT; error_page 404 reroute /404.html`, "GET /none", "404 lost", "Accept-Ranges: "},
+		{"an ordinary file does", `files ROOT`, "GET /a.html", "200 page a", "Accept-Ranges: bytes"},
+		{
+			"it forgets a rewrite for the server", `pool web; error_page 404 reroute /ok intercept; path /a { rewrite /b for_server }`,
+			"GET /a|X-Status: 404", "404 GET /ok", "",
+		},
 		{"it is fetched by GET", `status 403; error_page 403 reroute /ok; path /ok { pool web }`, "POST /", "403 GET /ok", ""},
 		{"a label keeps the body", `pool web; error_page 502 reroute @b as target intercept; label b { rewrite /ok }`, "POST /|X-Status: 502", "200 POST /ok body", "Set-Cookie: "},
 		{"it gets another status", `files ROOT; error_page 404 reroute /a.html as 200`, "GET /none", "200 page a", ""},
@@ -124,6 +130,16 @@ func TestRules(t *testing.T) {
 		{"a server names a file", accel, "POST /|X-Accel: /a%20b.txt", "200 blank", "Content-Type: text/html"},
 		{"its cookie stays", accel, "GET /|X-Accel: /a.html|Range: bytes=0-3", "206 page", "Set-Cookie: a=1"},
 		{"a server names a label", accel, "POST /|X-Accel: @next", "200 POST /ok body", ""},
+		{"a server names a bad path", accel, "GET /|X-Accel: /../a.html", "404 404 Not Found", ""},
+		{"a server names its own label", `pool web; accel_redirect`, "GET /|X-Accel: @none", "500 500 Internal Server Error", ""},
+		{
+			"a later reroute is not the server's", `pool web; accel_redirect; path /x { reroute "/{query}" }`,
+			"GET /|X-Accel: /x?%2e%2e/a", "400 400 Bad Request", "",
+		},
+		{
+			"the file's block removes its cookie", `pool web; accel_redirect; label internal { files ROOT; remove_header Set-Cookie }`,
+			"GET /|X-Accel: /a.html", "200 page a", "Set-Cookie: ",
+		},
 		{"only where that is allowed", `pool web`, "GET /|X-Accel: /a.html", "200 GET /", "X-Accel-Redirect: /a.html"},
 	} {
 		inMemory(t, c.name, func(r *rig) {
@@ -153,6 +169,16 @@ func TestLimitsShareAZone(t *testing.T) {
 		r.useSite(`status 204; path /a { limit 1/h zone z }; path /b { limit 1/h zone z }; path /c { limit 1/h }`)
 		r.check("statuses", []int{r.get("/a").status, r.get("/b").status, r.get("/c").status}, []int{204, 429, 204})
 	})
+}
+
+func TestLimitAfterAReroute(t *testing.T) {
+	for option, want := range map[string][]int{"": {204, 429, 429}, "once": {204, 204, 204}} {
+		inMemory(t, option, func(r *rig) {
+			r.useSite(`path /a { limit 9/s; reroute /b }; path /b { status 204; limit 1/h ` + option + ` }`)
+			r.check("statuses", []int{r.get("/a").status, r.get("/a").status, r.get("/b").status}, want)
+			r.check("the status without a reroute", r.get("/b").status, 429)
+		})
+	}
 }
 
 func TestMalformedRawPage(t *testing.T) {

@@ -2,6 +2,7 @@ package forward
 
 import (
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 	"sync"
@@ -133,4 +134,45 @@ func TestConnectionAuthentication(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRetryServer(t *testing.T) {
+	for choice, want := range map[model.RetryServer]string{model.SameServer: "aaa", model.AnyServer: "aba"} {
+		inMemory(t, string(choice), func(r *rig) {
+			r.pool.Retries = 2
+			r.pool.RetryOn = []int{503}
+			r.pool.RetryServer = choice
+
+			visits := make(chan string, 3)
+			for _, name := range []string{"a", "b"} {
+				r.addServer(func(w http.ResponseWriter, _ *http.Request) {
+					visits <- name
+					w.WriteHeader(http.StatusServiceUnavailable)
+				})
+			}
+
+			// The request itself must not make its server look full.
+			r.pool.Servers[0].MaxConn = 1
+
+			r.check("status", r.get("/").status, 503)
+			r.check("servers", <-visits+<-visits+<-visits, want)
+		})
+	}
+}
+
+func TestLongUploadIsNotRepeated(t *testing.T) {
+	inMemory(t, "", func(r *rig) {
+		r.pool.RetryOn = []int{503}
+		r.pool.RetryMethods = model.AllMethods
+		for range 2 {
+			r.addServer(func(w http.ResponseWriter, q *http.Request) {
+				_, _ = io.Copy(io.Discard, q.Body)
+				w.WriteHeader(http.StatusServiceUnavailable)
+			})
+		}
+
+		const size = 4 * maxCollected
+		got := r.send(fmt.Sprint("PUT / HTTP/1.1|Host: a|Content-Length: ", size, "||", strings.Repeat("x", size)))
+		r.check("status and retries", []int{got.status, (<-r.records).Retries}, []int{503, 0})
+	})
 }

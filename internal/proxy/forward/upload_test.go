@@ -109,6 +109,14 @@ func TestTrailersBesideALength(t *testing.T) {
 	})
 }
 
+func TestLengthStaysWithoutTrailers(t *testing.T) {
+	inMemory(t, "HTTP/2", func(r *rig) {
+		r.pool.Protocol = model.HTTP2
+		r.addServer(saying("body"))
+		r.check("length", r.get("/").header.Get("Content-Length"), "4")
+	})
+}
+
 func TestTrailersShareNoConnection(t *testing.T) {
 	inMemory(t, "HTTP/2", func(r *rig) {
 		r.pool.Protocol = model.HTTP2

@@ -272,3 +272,13 @@ func TestGuessesTakeTurns(t *testing.T) {
 		})
 	}
 }
+
+func TestProofIsForOneClient(t *testing.T) {
+	var p proof
+	password := quickHash{1}
+	p.add(client, password)
+
+	if !p.admits(client, password) || p.admits(client.Next(), password) {
+		t.Error("want the password admitted at once, but only from the client that has sent it")
+	}
+}

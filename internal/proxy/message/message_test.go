@@ -89,6 +89,20 @@ func TestHeadLimits(t *testing.T) {
 	}
 }
 
+func TestLenientHead(t *testing.T) {
+	for _, text := range []string{"A: 1\r\r\n\r\n", "stray\r\nA: 1\r\n\r\n"} {
+		for _, lenient := range []bool{false, true} {
+			head := Head{In: bufio.NewReader(strings.NewReader(text)), Text: new(Text), Bytes: 99, Lines: 9, Lenient: lenient}
+
+			var h Header
+			err := head.Fields(&h)
+			if accepted := err == nil && len(h) == 1 && h.Get("A") == "1"; accepted != lenient {
+				t.Errorf("%q, lenient %t: got %v, %v", text, lenient, h, err)
+			}
+		}
+	}
+}
+
 func TestBadChunkIsFinal(t *testing.T) {
 	b := Body{In: bufio.NewReader(strings.NewReader("zz\r\n0\r\n\r\n")), Chunked: true}
 	for range 2 {
@@ -143,5 +157,13 @@ func TestLists(t *testing.T) {
 	got := fmt.Sprint(slices.Collect(h.Tokens("A")), h.Count("A"), h.HasToken("A", "keep"), h.HasToken("A", "c"), IsWord("\u212a", "k"), " ", h.Join("A", "+"))
 	if want := "[b Keep d] 2 true false false b ,, Keep+d"; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestIsStray(t *testing.T) {
+	for line, want := range map[string]bool{"stray": true, "HTTP/1.1 200 OK": true, "Content-Length : 1": false, ": 1": false} {
+		if IsStray(line) != want {
+			t.Errorf("%q: want %t", line, want)
+		}
 	}
 }

@@ -45,3 +45,10 @@ func TestTemplateKnowsItsVariables(t *testing.T) {
 		}
 	}
 }
+
+func TestRuleInheritsTheRewrite(t *testing.T) {
+	site := model.Actions{Rewrite: "/a", RewriteForServer: true}
+	if got := Merge(site, model.Actions{Pool: "web"}); got.Rewrite != "/a" || !got.RewriteForServer {
+		t.Errorf("got the rewrite %q, for the server: %t", got.Rewrite, got.RewriteForServer)
+	}
+}

@@ -98,3 +98,44 @@ func TestSignsThatAreMeant(t *testing.T) {
 		}
 	}
 }
+
+func TestDoubtsAboutExpressionsAndValues(t *testing.T) {
+	regex := func(words ...string) model.Condition {
+		return model.Condition{On: model.Path, Regex: true, Patterns: words}
+	}
+	value := func(name string, words ...string) model.Condition {
+		return model.Condition{On: model.Value, Name: name, Patterns: words}
+	}
+
+	for _, row := range []struct {
+		typed model.Condition
+		want  string
+	}{
+		{regex("^/a", "[NC]"), "path_regex ignore_case ^/a"},
+		{regex("!~", "^/a"), "path_regex not ^/a"},
+		{regex("~*", "^/a"), "path_regex ignore_case ^/a"},
+		{regex("~", "^/a"), "path_regex ^/a"},
+		{regex("/^/a/i"), "path_regex ignore_case ^/a"},
+		{regex("^/a,", "^/b,"), "path_regex ^/a ^/b,"},
+		{value("{query.a}", "~*b"), "when ignore_case {query.a} *b*"},
+		{value("{method}", "post"), "when ignore_case {method} post"},
+	} {
+		meant, reasons := Doubts(row.typed)
+		if got := Describe([]model.Condition{meant}); got != row.want || len(reasons) != 1 {
+			t.Errorf("%q: got %s for %q, want %s", row.typed.Patterns, got, reasons, row.want)
+		}
+	}
+
+	if _, reasons := Doubts(value("{method}", "POST", "*")); reasons != nil {
+		t.Errorf("a method in capitals: %q", reasons)
+	}
+}
+
+func TestDoubtsQuoteNoSecret(t *testing.T) {
+	for header, quoted := range map[string]bool{"Authorization": false, "User-Agent": true} {
+		_, reasons := Doubts(typed("when_header " + header + " ^word"))
+		if len(reasons) != 1 || strings.Contains(reasons[0], `"^word"`) != quoted {
+			t.Errorf("%s: got %q", header, reasons)
+		}
+	}
+}

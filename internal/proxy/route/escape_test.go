@@ -103,3 +103,37 @@ func TestReadingsOfVariables(t *testing.T) {
 		}
 	}
 }
+
+func TestRawURLFollowsGroupsAndMaps(t *testing.T) {
+	ofPath := []model.Case{{Pattern: "(.*)", Regex: true, Value: "{1}"}}
+	maps := []model.Map{
+		{Name: "loop", Of: "{host}", Default: "{map.loop}{header.A}"},
+		{Name: "decoded", Of: "{clean_path}", Cases: ofPath},
+	}
+
+	// Only the first condition has groups.
+	scope := NewScope(maps).In(append(whenTeam[:1:1], model.Condition{On: model.Path, Patterns: []string{"/*"}}))
+
+	for text, want := range map[model.Template]model.Template{
+		"/?a={1}":                     "/?a={1:raw}",
+		"/?a={map.loop}&b={map.loop}": "/?a={map.loop:raw}&b={map.loop:raw}",
+		"/?a={map.decoded}":           "/?a={map.decoded}",
+		"/?a={map.missing}":           "/?a={map.missing}",
+	} {
+		if got := scope.RawURL(text); got != want {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}
+
+func TestGroupsThatStayEmpty(t *testing.T) {
+	if got := expandInScope("/a{2}", ""); got != "/a" {
+		t.Errorf("a group that the expression lacks: got %s", got)
+	}
+
+	for _, c := range []model.Condition{{Patterns: []string{"(a)"}}, {Patterns: []string{"(a)"}, Regex: true, Not: true}} {
+		if got := Groups(c); got != 0 {
+			t.Errorf("%+v: got %d groups", c, got)
+		}
+	}
+}

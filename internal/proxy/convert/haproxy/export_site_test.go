@@ -40,3 +40,19 @@ func TestExclusiveGuardLooksAtTheBareHost(t *testing.T) {
 		}
 	}
 }
+
+func TestExportOfConditionsAndRetries(t *testing.T) {
+	for _, row := range []struct{ pool, block, want string }{
+		{"", "when_header X-A a {\ndeny all\n}", "req.hdr(X-A)"},
+		{"", "when_header Host a {\ndeny all\n}", "{ var(txn.host) -m str a }"},
+		{"", "when_header Host a {\nstatus 204\n}", "req.fhdr(Host)"},
+		{"retry_server same", "", "no option redispatch"},
+	} {
+		c, _, err := proxyconf.Parse("conf", "drover {\npool web {\nreal_server 192.0.2.11 80\n"+row.pool+"\n}\nsite * {\npool web\n"+row.block+"\n}\n}")
+		must.NoError(t, err)
+
+		if text, _ := Export(c); !strings.Contains(text, row.want) {
+			t.Errorf("want %s in\n%s", row.want, text)
+		}
+	}
+}

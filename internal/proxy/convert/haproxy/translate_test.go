@@ -31,7 +31,10 @@ func TestTranslations(t *testing.T) {
 	// want has parts of the result, between bars. A ! marks one that must be absent, and REFUSED
 	// stands for a refused line.
 	for _, row := range []struct{ name, lines, want string }{
-		{"usual retries", s, "request_retries 3|retry_when connect\n|!retry_methods"},
+		{"usual retries", s, "request_retries 3|retry_when connect\n|!retry_methods|!retry_budget|!retry_server"},
+		{"retry-on a status", "retry-on 503" + s, "retry_budget off|retry_server same"},
+		{"retry-on with redispatch", "retry-on empty-response\noption redispatch" + s, "retry_budget off|retry_server any"},
+		{"connections of one client", "http-reuse never" + s, "per_client"},
 		{"retry-on", "retry-on response-timeout 503" + s, "retry_when timeout\n|retry_on 503|retry_methods all|retry_budget off|retry_server same"},
 		{"a server twice", s + "\nserver t 192.0.2.1:80 weight 2", "weight 3"},
 		{"no retries", "retry-on none" + s, "retry_when never|!retry_methods"},
@@ -114,6 +117,9 @@ func TestTranslations(t *testing.T) {
 		{"FastCGI", "use-fcgi-app f" + s + "proto fcgi\nfcgi-app f\ndocroot /www\nindex i.php", "protocol fastcgi|fastcgi /www|index i.php"},
 		{"dialog with a greeting", "option tcp-check\ntcp-check expect string 220\ntcp-check send QUIT" + s + "check", "REFUSED"},
 		{"two methods", "option httpchk\nhttp-check connect\nhttp-check send meth GET\nhttp-check connect" + s + "check", "REFUSED|check_request GET"},
+		{"two equal checks", "option httpchk\nhttp-check connect\nhttp-check connect port 81" + s + "check", "connect_port 81"},
+		{"header of a check", "option httpchk\nhttp-check send hdr A b hdr Host c" + s + "check", `check_request OPTIONS "A: b"|virtualhost c`},
+		{"header in the option", `option httpchk GET / HTTP/1.0\r\nA:\ b` + "\nhttp-check expect status 200" + s + "check", `check_request GET "A: b"`},
 		{"WebSocket check", "option httpchk\nhttp-check send hdr Upgrade websocket" + s + "check", "REFUSED"},
 		{"upload without a server's timeout", "timeout client 5m" + s, "client_read_timeout 5min"},
 		{"idle within the client's timeout", "timeout client 5m\ntimeout http-keep-alive 1h" + s, "idle_timeout 5min"},

@@ -62,6 +62,7 @@ func TestRefusals(t *testing.T) {
 		{"one block is recursive", "set_real_ip_from 192.0.2.0/24; real_ip_header X-Forwarded-For; server { real_ip_recursive on; } " +
 			"server { server_name a; deny 192.0.2.1; }", "another block has real_ip_recursive"},
 		{"map of a value before a rewrite", "map $v $m { /a 1; } server { set $v $uri; rewrite ^/a /b; if ($m) { return 403; } }", staleValue},
+		{"an answer that is no header", "server { location /a { auth_request /b; auth_request_set $u $upstream_status; return 200 $u; } }", "$u"},
 		{"limit by host", zones + "server { limit_req zone=host; }", "whose key"},
 		{"limit by a path that moves", zones + "server { limit_req zone=u; location / { rewrite ^ /a break; } }", "whose key"},
 		{"limit for all and for some", zones + "server { limit_req zone=all; limit_req zone=r; }", "count for two"},
@@ -127,6 +128,25 @@ func TestTranslations(t *testing.T) {
 		{"default in the server", "server { set $v 0; location /a { set $v 1;" + pass + "} location /b { return 200 $v; } }", "text 0"},
 		{"the same if in two locations", "server { location /a { " + byOrigin + pass + "} location /b { " + byOrigin + pass + "} }", "add_header V"},
 		{"variables of one script", `server { if ($uri ~ a) { set $v a; } if ($args) { set $v "${v}b"; } if ($v = ab) { return 204; } }`, "status 204"},
+		{"default beside a test of the path", in("set $v 0; if ($uri ~ b) { set $v 1; } add_header V $v;" + pass), "add_header V"},
+		{"its own variable after a rewrite", in("if ($cookie_a) { set $v 1; } if ($args) { set $v 2; } if ($v) { return 204; }"), "status 204"},
+		{
+			"the same if beside other lines",
+			"server { location /a { set $a 1; " + byOrigin + pass + "} location /b { " + byOrigin + pass + "} }", "add_header V",
+		},
+		{
+			"the same answer twice", in("auth_request /b; auth_request_set $u $upstream_http_u; auth_request_set $u $upstream_http_u; add_header U $u;"),
+			"{auth.u}",
+		},
+		{"header that turns away", in(`if ($http_x_a ~* bad) { return 403; }`), "when_header ignore_case x-a *bad*"},
+		{"header with an underscore", "underscores_in_headers on;" + in("return 200 $http_x_a;"), `default "{header.x_a:first}"`},
+		{"header without an underscore", in("return 200 $http_x_a;"), `template "{header.x-a:first}"`},
+		{"header of one word", "underscores_in_headers on;" + in("return 200 $http_a;"), `template "{header.a:first}"`},
+		{"no retry budget", two + in("proxy_pass http://u;"), "retry_budget off"},
+		{"error page for all answers", in("proxy_intercept_errors on; error_page 404 /b;" + pass), "intercept always"},
+		{"no keep-alive", in("keepalive_timeout 0;" + pass), "client_keepalive off"},
+		{"Cloudflare", "server { set_real_ip_from 192.0.2.0/24; real_ip_header CF-Connecting-IP; }", "client_ip_header CF-Connecting-IP"},
+		{"no delay", zones + in("limit_req zone=r burst=5 nodelay;"), "burst 6 zone r once"},
 		{"delay", zones + in("limit_req zone=r burst=5 delay=2;"), "burst 3 queue 3"},
 		{
 			"limit_conn of a server", "limit_conn_zone $remote_addr zone=c:1m; limit_conn c 1; server { limit_conn c 9; }",
@@ -188,6 +208,18 @@ func TestLookahead(t *testing.T) {
 			if want := strings.Contains(" "+row.matching+" ", " "+path+" "); got != want {
 				t.Errorf("%s on %s: got %v", row.expression, path, got)
 			}
+		}
+	}
+}
+
+func TestWhatImportsLeaveOut(t *testing.T) {
+	for _, row := range []struct{ name, text, unwanted string }{
+		{"a rule for a server with both families", "server { listen 81; listen [::]:81; root /w; }", "{local_ip}"},
+		{"a refusal for other names in each family", "server { listen 81; server_name a; } server { listen [::]:81; server_name b; }", "join the two"},
+		{"locations after the server's return", "server { return 204; location /a { proxy_pass http://192.0.2.1; } }", "path /a"},
+	} {
+		if got, refused := imported(t, row.text); strings.Contains(got+refused, row.unwanted) {
+			t.Errorf("%s:\n%s\n%s", row.name, got, refused)
 		}
 	}
 }
