@@ -89,6 +89,7 @@ var allowances = []allowance{
 	{entry: "A script's `reverse` still applies after a reload", covers: forgottenReverse},
 	{entry: "A tracker of both an instance and its sync group counts once", covers: countedTwice},
 	{entry: "A reload that replaces an instance ends the old one first", covers: replaced},
+	{entry: "A reload that replaces an instance ends the old one first", covers: steadyGroup},
 	{entry: "A reload that ends a MASTER does not add its new VIPs", covers: strayVIP},
 	{entry: "Deleting an instance notifies FAULT even if it is in FAULT", covers: secondFault},
 
@@ -104,6 +105,8 @@ var allowances = []allowance{
 	{entry: "An IPv6 instance is in FAULT while its interface is set down", covers: noLinkLocal},
 	{entry: "An IPv6 instance with a VMAC recovers when its interface comes up", covers: lateLinkLocal},
 	{entry: "An instance recovers when its interface is created again", covers: stuckAfterPlug},
+	{entry: "An instance recovers when its interface is created again", covers: forgottenFault},
+	{entry: "An instance recovers when its interface is created again", covers: twiceAfterPlug, newer: true},
 	{entry: "An instance recovers when its interface is created again", covers: deafAfterPlug},
 	{entry: "An instance stays in FAULT until all its interfaces work", covers: earlyRecovery, newer: true},
 	{entry: "Adverts can come from a `static_ipaddress`", covers: staticSource},

@@ -107,6 +107,29 @@ func stuckAfterPlug(m *moment, d difference) bool {
 	})
 }
 
+// forgottenFault covers an instance with dont_track_primary that keepalived 2.2.7 takes out of FAULT
+// when its interface is created again, although its BFD session is still down.
+func forgottenFault(m *moment, d difference) bool {
+	return m.version == "v2.2.7" && m.about(d, func(name string) bool {
+		in := m.file.instance(name)
+		keepalived, drover := m.states(name)
+		return in.has("dont_track_primary") && in.has("track_bfd") &&
+			m.step.Line == "plug "+in.value("interface") &&
+			keepalived == "BACKUP" && drover == "FAULT"
+	})
+}
+
+// twiceAfterPlug covers the second BACKUP that keepalived 2.3.3 notifies at the end of a fault, if a
+// tracked interface was created again meanwhile.
+func twiceAfterPlug(m *moment, d difference) bool {
+	isRepeated := d.isEvent() && slices.Equal(slices.Compact(values(d.keepalived)), values(d.drover))
+	wasPlugged := func(t tracked) bool { return m.sinceLoad().has("plug " + t.Name) }
+
+	return m.version == "v2.3.3" && isRepeated && m.about(d, func(name string) bool {
+		return m.before[1]["state "+name] == "FAULT" && slices.ContainsFunc(m.config.VRRP.Tracks()[name].Interfaces, wasPlugged)
+	})
+}
+
 // deafAfterPlug covers an instance that has received nothing since its interface was created again,
 // and finds the other MASTER when a reload opens new sockets.
 func deafAfterPlug(m *moment, d difference) bool {

@@ -158,6 +158,19 @@ func replaced(m *moment, d difference) bool {
 	})
 }
 
+// steadyGroup covers a sync group whose MASTER a reload replaces with an owner. keepalived takes the
+// group through BACKUP. In Drover the group stays MASTER, so there is nothing to notify.
+func steadyGroup(m *moment, d difference) bool {
+	return d.isEvent() && d.drover == "" && m.atReload(d, func(name string, was, is File) bool {
+		const id = "virtual_router_id"
+		group := m.file.withGroup(name)[0]
+		isOfGroup := group != name && (d.object() == group || strings.HasSuffix(d.key, `"`+group+`"`))
+		staysMaster := m.before[1]["state "+name] == "MASTER" && m.drover["state "+name] == "MASTER"
+
+		return isOfGroup && staysMaster && was.value(id) != is.value(id) && m.drover["priority "+name] == "255"
+	})
+}
+
 // strayVIP covers a new VIP that keepalived holds for a moment, although the same reload puts its instance into FAULT.
 func strayVIP(m *moment, d difference) bool {
 	return d.kind() == "moves" && strings.HasSuffix(d.keepalived, "added, removed") && d.keepalivedDoesMore() &&

@@ -222,7 +222,21 @@ func (m *moment) isNeedlessMove(d difference) bool {
 	return d.drover != "removed, added" || !slices.ContainsFunc(m.oldFile.resources(), func(r resource) bool {
 		was := m.oldFile.instance(r.owner)
 		is := m.file.instance(r.owner)
-		return r.explains(d) &&
-			(r.isHitBy(m.step) || m.before[1][r.key] != m.drover[r.key] || was.value("virtual_router_id") != is.value("virtual_router_id"))
+		isReplaced := was.value("virtual_router_id") != is.value("virtual_router_id")
+		hasCause := r.isHitBy(m.step) || m.before[1][r.key] != m.drover[r.key] || isReplaced || m.emptiesLink(is.value("interface"))
+		return r.explains(d) && hasCause
 	})
+}
+
+// emptiesLink reports whether the step has deleted the host's own IPv4 address from a link, and with it a
+// static_ipaddress of the same subnet. Until Drover has restored that one, it has no source for its adverts.
+func (m *moment) emptiesLink(link string) bool {
+	network := networks4[link]
+	isSecondary := func(r resource) bool {
+		return r.kind == "address" && r.owner == "" && r.device == link &&
+			r.prefix.Masked() == parsePrefix(network.prefix+"0"+network.length)
+	}
+
+	return m.step.Line == "ip address del "+network.prefix+"1"+network.length+" dev "+link &&
+		slices.ContainsFunc(m.file.resources(), isSecondary)
 }
