@@ -18,7 +18,8 @@ func TestCheckUnit(t *testing.T) {
 	dir := must.Get(os.MkdirTemp("/run", fmt.Sprint("drover-test-", os.Getpid(), "-"))) // The unit hides /tmp.
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	must.Run(t, "sh", "-ec", `cd "$0"; chmod 755 .; mkdir -m 700 closed; ln -s /tmp link
-		touch php ours roots; chmod 660 php ours roots; chgrp daemon php; chgrp 54321 ours`, dir)
+		touch php ours owned roots; chmod 660 php ours roots; chgrp daemon php; chgrp 54321 ours
+		chmod 600 owned; chown 54321 owned`, dir)
 
 	account := &user.User{Username: "drover-proxy", Uid: "54321", Gid: "54321"}
 	server := func(path string) string { return "pool p { real_server unix:" + path + " }\nsite * { pool p }" }
@@ -29,6 +30,7 @@ func TestCheckUnit(t *testing.T) {
 		server(dir + "/closed/a.sock"): "open " + dir + "/closed to a group",
 		server(dir + "/roots"):         "open " + dir + "/roots to a group",
 		server(dir + "/ours"):          "[]",
+		server(dir + "/owned"):         "[]",
 		server(dir + "/absent"):        "[]",
 
 		"site * { files /srv { php unix:" + dir + "/php } }":          "usermod -aG daemon drover-proxy",

@@ -4,15 +4,19 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/proxy/slots"
 	"github.com/drover-lvs/drover/test/engine"
 	"github.com/drover-lvs/drover/test/must"
 )
@@ -24,6 +28,28 @@ func streamID(id int) string { return string(binary.BigEndian.AppendUint32(nil, 
 // slowStream returns the HTTP/2 request GET http://a/slow.
 func slowStream(id int) string {
 	return "\x00\x00\x0c\x01\x05" + streamID(id) + "\x82\x86\x04\x05/slow\x01\x01a"
+}
+
+// A failingListener fails each Accept.
+type failingListener struct {
+	net.Listener
+	err error
+}
+
+func (l failingListener) Accept() (net.Conn, error) { return nil, l.err }
+
+// The bubble's clock is far in the past, so the status of other tests shows no shortage.
+func TestAcceptRecordsLackOfFiles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for cause, want := range map[error]bool{syscall.EMFILE: true, syscall.ENFILE: true, net.ErrClosed: false} {
+			time.Sleep(time.Second)
+
+			l := clientListener{Listener: failingListener{err: cause}}
+			_, err := l.acceptUnreserved()
+			expect(t, "the error", err, cause)
+			expect(t, fmt.Sprint("a shortage after ", cause), slots.LastShortage(slots.Files).Equal(time.Now()), want)
+		}
+	})
 }
 
 func TestFullProxyEvictsIdleConnections(t *testing.T) {
