@@ -223,19 +223,23 @@ func (p *pair) compareConnections(base int) error {
 // seconds. So a difference must stay.
 func (p *pair) sameConnections(keep func(line string) bool, apart, least int) error {
 	for begin := time.Now(); ; time.Sleep(100 * time.Millisecond) {
+		asked := time.Now()
 		kernel, drover, err := p.ask(func(d *director) (result, error) { return d.line("-Lnc") })
 		if err != nil {
 			return err
 		}
 
+		// The timers run on while they are listed, and a full table takes a busy host seconds.
+		listing := int(time.Since(asked).Seconds())
+
 		all := connections(kernel.Stdout, keep)
-		lines := differences(all, connections(drover.Stdout, keep), apart)
+		lines := differences(all, connections(drover.Stdout, keep), apart+listing)
 		if len(lines) == 0 && len(all) >= least {
 			return nil
 		}
 		if time.Since(begin) > countersTime {
-			return differ("%d connections of ip_vs, want %d at least (-ip_vs +drover):\n%s",
-				len(all), least, strings.Join(lines, "\n"))
+			return differ("%d connections of ip_vs, want %d at least, listed in %d s (-ip_vs +drover):\n%s",
+				len(all), least, listing, strings.Join(lines, "\n"))
 		}
 	}
 }
