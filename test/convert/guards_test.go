@@ -16,6 +16,10 @@ func TestLikeTheSource(t *testing.T) {
 	haproxy := func(lines string, p play) trial {
 		return trial{"haproxy", haproxyWith(lines + "\nserver s 127.0.0.1:9001\n"), p}
 	}
+	recovers := func(server string) trial {
+		const avoidedForLong = "server 127.0.0.1:9001 fail_timeout=1h;\nserver 127.0.0.1:9002 fail_timeout=1h;\n"
+		return trial{"nginx", nginxWith(avoidedForLong, server), recovery{"503"}}
+	}
 	check := func(lines string) trial {
 		return trial{"haproxy", haproxyWith(lines + "\nserver s 127.0.0.1:9001 check inter 100ms\n"), checkup{[]string{""}}}
 	}
@@ -66,6 +70,9 @@ func TestLikeTheSource(t *testing.T) {
 			"haproxy", "userlist staff\nuser ann insecure-password secret\n" + haproxyWith("http-request auth unless { http_auth(staff) }\nhttp-request deny\n"),
 			withHeaders("", "Authorization: "+logins["Authorization"]["ann"]),
 		},
+
+		"status with one try":    recovers("proxy_next_upstream http_503; proxy_next_upstream_tries 1;"),
+		"status with no retries": recovers("proxy_next_upstream http_503 off;"),
 
 		"default check": check("option httpchk /health"),
 		"check of a slow body": {

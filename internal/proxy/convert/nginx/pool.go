@@ -195,6 +195,11 @@ func (k poolKey) setRetries(p *model.Pool) {
 		}
 	}
 
+	// nginx counts a status against a server only if it may then try another.
+	if k.tries == 1 || strings.Contains(k.next, "off") {
+		counted = nil
+	}
+
 	if p.Passive != nil {
 		p.Passive = &model.Passive{Failures: p.Passive.Failures, Time: p.Passive.Time, Statuses: counted}
 	}
