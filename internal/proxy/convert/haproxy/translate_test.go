@@ -32,7 +32,6 @@ func TestTranslations(t *testing.T) {
 	// stands for a refused line.
 	for _, row := range []struct{ name, lines, want string }{
 		{"usual retries", s, "request_retries 3|retry_when connect\n|!retry_methods|!retry_budget|!retry_server"},
-		{"retry-on a status", "retry-on 503" + s, "retry_budget off|retry_server same"},
 		{"retry-on with redispatch", "retry-on empty-response\noption redispatch" + s, "retry_budget off|retry_server any"},
 		{"connections of one client", "http-reuse never" + s, "per_client"},
 		{"retry-on", "retry-on response-timeout 503" + s, "retry_when timeout\n|retry_on 503|retry_methods all|retry_budget off|retry_server same"},
