@@ -180,9 +180,17 @@ func excuseRequest(file, request, peer, drover string) string {
 		return "a guard on a script covers the paths below it"
 	case has(file, " /missing.html;") && strings.HasPrefix(drover, "{404 ") && strings.HasPrefix(peer, "{40"):
 		return "open: an error page that a script lacks" // nginx keeps the first status, and Drover gives 404
+	case has(file, "error_page 401") && has(file, "auth_request /auth") && lostChallenge(peer, drover):
+		return "open: an error page that another guard refuses" // nginx keeps the first guard's challenge
 	}
 
 	return ""
+}
+
+// lostChallenge reports whether two refusals differ only in that the peer asks for a password.
+func lostChallenge(peer, drover string) bool {
+	before, after, asks := strings.Cut(peer, `Basic realm="staff"`)
+	return asks && refusal.MatchString(peer) && (drover == before+after || drover == before+"Bearer"+after)
 }
 
 var (
