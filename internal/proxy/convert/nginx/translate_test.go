@@ -83,8 +83,10 @@ func TestTranslations(t *testing.T) {
 		{"no reuse", in(pass), "reuse off"},
 		{"long connect", in("proxy_connect_timeout 7200;" + pass), "connect_timeout 4294s"},
 		{"passive health", two + in("proxy_pass http://u;"), "passive_check"},
+		{"status against a server", two + in("proxy_next_upstream http_503; proxy_pass http://u;"), "status 503"},
 		{"forwarding header", in("proxy_set_header X-Forwarded-Proto $http_x_forwarded_proto;" + pass), "{header.x-forwarded-proto:first}"},
 		{"rewrite with a query", in("rewrite ^/a/(.+) /b?c=$1 last;"), `reroute "/b?c={1}{map.and_args}" @rewrite`},
+		{"location after the server's rewrite", "server { rewrite ^ /a last; location /a {" + pass + "} }", "path /a* { pool"},
 		{"two rewrites", in("rewrite ^/ab /ac; rewrite ^/ac /d;"), "label rewrite-1 { path /ac* { reroute"},
 		{"set in an if", in(`set $v 0; if ($arg_a = 1) { set $v 2; } return 200 $v;`), `map v "{query.a}" { match 1 2 default 0 }`},
 		{"geo", "geo $g { 192.0.2.0/24 a; 192.0.2.0/25 b; }" + in("return 200 $g;"), "192.0.2.0/25 b"},
@@ -216,7 +218,13 @@ func TestWhatImportsLeaveOut(t *testing.T) {
 	for _, row := range []struct{ name, text, unwanted string }{
 		{"a rule for a server with both families", "server { listen 81; listen [::]:81; root /w; }", "{local_ip}"},
 		{"a refusal for other names in each family", "server { listen 81; server_name a; } server { listen [::]:81; server_name b; }", "join the two"},
-		{"locations after the server's return", "server { return 204; location /a { proxy_pass http://192.0.2.1; } }", "path /a"},
+		{"locations after the server's return", "server { return 204; location /a { proxy_pass http://192.0.2.1; } }", "pool"},
+		{
+			"a status against a server, without a retry",
+			"upstream u { server 192.0.2.1; server 192.0.2.2; } " +
+				"server { proxy_next_upstream http_503; proxy_next_upstream_tries 1; location / { proxy_pass http://u; } }",
+			"status 503",
+		},
 	} {
 		if got, refused := imported(t, row.text); strings.Contains(got+refused, row.unwanted) {
 			t.Errorf("%s:\n%s\n%s", row.name, got, refused)
