@@ -39,6 +39,8 @@ func TestDefaultType(t *testing.T) {
 func TestOnlyAWholeFileMustDeclareItsFormats(t *testing.T) {
 	for text, want := range map[string]string{
 		"access_log log main;":                                  "<nil>",
+		"access_log log off;":                                   "earlier log_format",
+		"log_format off $status; access_log log off;":           "<nil>",
 		"events {} http { access_log log main; }":               "earlier log_format",
 		"events {} http { include none; access_log log main; }": "<nil>",
 	} {

@@ -191,8 +191,10 @@ func (v *validator) checkValues(d, parent *directive) error {
 		v.declared["format "+d.arg(0)] = true
 
 	case "access_log":
+		// A site's file may use a format of nginx.conf, but nobody names one off, or like a guard.
 		format := d.arg(1)
-		unknownFormat := !v.declared["format "+format] && (v.whole || guardName.MatchString(format))
+		isSlip := format == "off" || guardName.MatchString(format)
+		unknownFormat := !v.declared["format "+format] && (v.whole || isSlip)
 		if len(d.args) > 1 && (d.arg(0) == "off" || unknownFormat) {
 			return errors.New("expected off, or a file with an earlier log_format, and ;")
 		}
