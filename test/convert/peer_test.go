@@ -47,7 +47,9 @@ func (f peerFile) command(t *testing.T, ready string) *exec.Cmd {
 		for _, kind := range []string{"client_body", "proxy", "fastcgi", "uwsgi", "scgi"} {
 			text += fmt.Sprintf("%s_temp_path %s;", kind, f.folder)
 		}
-		text += "include conf; server { listen " + ready + "; return 204; } }"
+
+		// A server with a header of its own inherits none from the file, where a damaged one would spoil its answer.
+		text += "include conf; server { listen " + ready + "; add_header X-Ready 1; return 204; } }"
 		cmd = exec.Command("nginx", "-p", f.folder, "-e", "stderr", "-c", frame)
 	}
 
