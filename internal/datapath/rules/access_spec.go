@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/drover-lvs/drover/internal/datapath"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -55,6 +56,11 @@ func (s AccessSpec) Rule() (lvs.AccessRule, error) {
 	}
 	if len(r.Reason) > lvs.MaxReason || strings.ContainsAny(r.Reason, "\"\n\x00") {
 		return r, control.Invalid("reason", "--reason: expected at most %d bytes, without quotation marks", lvs.MaxReason)
+	}
+
+	// The saved text has the name without quotes, so a name with these characters would not be read back.
+	if strings.ContainsFunc(r.Interface, unicode.IsSpace) || strings.Contains(r.Interface, `"`) {
+		return r, control.Invalid("interface", "--in %q: expected a name without blanks and double quotes", r.Interface)
 	}
 
 	return r, nil

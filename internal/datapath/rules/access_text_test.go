@@ -18,6 +18,7 @@ func TestAccessFileHasTheShellsWords(t *testing.T) {
 
 	for rest, want := range map[string]string{
 		`--reason 'a b`: "a quotation mark is missing", `--reason a b`: `but "b" follows`, "\\\n--service 192.0.2.1": "ends in a backslash",
+		`--in "eth0 "`: "expected a name without blanks", `--in 'a"b"c'`: "expected a name without blanks",
 	} {
 		_, err := ReadAccess("f", strings.NewReader("allow 203.0.113.1 "+rest))
 		if err == nil || !strings.Contains(err.Error(), want) {

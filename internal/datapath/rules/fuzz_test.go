@@ -28,9 +28,13 @@ func FuzzReadAccess(f *testing.F) {
 		list, _ := ReadAccess("f", strings.NewReader(text)) // an error leaves no rules
 		for _, rule := range list {
 			line := FormatAccess(rule)
-			again, err := ReadAccess("f", strings.NewReader(line+"\n"))
-			if err != nil || len(again) != 1 || FormatAccess(again[0]) != line {
-				t.Errorf("%q is saved as %q, which reads as %v, %v", text, line, again, err)
+			saved, err := ReadSaved("f", strings.NewReader("acl add "+line+"\n"))
+			if err != nil {
+				t.Fatalf("%q is saved as %q: %v", text, line, err)
+			}
+
+			if again := saved.access.list(); len(again) != 1 || FormatAccess(again[0]) != line {
+				t.Errorf("%q is saved as %q, which reads as %v", text, line, again)
 			}
 		}
 	})
