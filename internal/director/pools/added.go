@@ -35,6 +35,7 @@ func (d *Director) useKnownResults() (events []status.Event) {
 
 			comesUp := alpha && d.alive(p, i)
 			state.Known = failed || comesUp
+			state.Weight = rs.Destination.Weight // or the pool would report a change from 0
 		}
 	}
 

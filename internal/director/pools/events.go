@@ -184,8 +184,9 @@ func (d *Director) emitChange(p *poolState, c pool.Change) {
 	case pool.WeightChanged:
 		e.Kind = status.KindWeight
 		e.State = fmt.Sprint(c.To)
-		e.Message = fmt.Sprintf("Changing weight from %d to %d for active service %s of VS %s",
-			c.From, c.To, e.RealServer, e.VirtualServer)
+		activity := either(p.state.Servers[c.Server].Alive, "active", "inactive")
+		e.Message = fmt.Sprintf("Changing weight from %d to %d for %s service %s of VS %s",
+			c.From, c.To, activity, e.RealServer, e.VirtualServer)
 
 	case pool.QuorumUp:
 		e.Kind = status.KindVirtual

@@ -122,6 +122,48 @@ func TestKnownResultsNotify(t *testing.T) {
 	}
 }
 
+// TestAddedServerKeepsItsWeight: a server that a reload adds has had no other weight, whatever its known check says.
+func TestAddedServerKeepsItsWeight(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t, virtual(1, 11, 12), virtual(2, 11))
+		s.run()
+		s.report("198.51.100.12", false)
+		s.reported = nil
+
+		s.reload(virtual(1, 11, 12), virtual(2, 11, 12))
+		s.wantsEvents("after the reload",
+			"Not adding service [198.51.100.12]:tcp:80 to VS [192.0.2.2]:tcp:80",
+			"The configuration is in force: 2 virtual servers, 0 new, 0 gone")
+		s.end()
+	})
+}
+
+// TestWeightOfFailedServer: as in keepalived, the message says that the server is out of its pool.
+func TestWeightOfFailedServer(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t, virtual(1, 11, 12))
+		s.run()
+		s.report("198.51.100.12", false)
+		s.reported = nil
+
+		heavier := virtual(1, 11, 12)
+		for i := range heavier.RealServers {
+			heavier.RealServers[i].Destination.Weight = 5
+		}
+
+		s.reload(heavier)
+		s.wantsEvents("after the reload",
+			"Changing weight from 1 to 5 for active service [198.51.100.11]:tcp:80 of VS [192.0.2.1]:tcp:80",
+			"Changing weight from 1 to 5 for inactive service [198.51.100.12]:tcp:80 of VS [192.0.2.1]:tcp:80",
+			"The configuration is in force: 1 virtual server, 0 new, 0 gone")
+		s.end()
+	})
+}
+
 // TestOmegaNotifies: at a stop the live servers go down, and the pool does with or without its quorum.
 func TestOmegaNotifies(t *testing.T) {
 	t.Parallel()
