@@ -217,6 +217,9 @@ func (p *pair) compareConnections(base int) error {
 	}, secondsOff, 0)
 }
 
+// longestListing is the most seconds by which a slow listing excuses a timer. More could hide a wrong timeout.
+const longestListing = 10
+
 // sameConnections compares the lines of -Lnc that have keep. There are to be so many at least, and their timers so many
 // seconds apart at most. ip_vs's listing is read by pages, and may miss a line if a connection that stands before it
 // expires meanwhile; and what expire_nodest_conn ends, Drover's timer ends in a pass over its table, which takes
@@ -231,6 +234,7 @@ func (p *pair) sameConnections(keep func(line string) bool, apart, least int) er
 
 		// The timers run on while they are listed, and a full table takes a busy host seconds.
 		listing := int(time.Since(asked).Seconds())
+		listing = min(listing, longestListing)
 
 		all := connections(kernel.Stdout, keep)
 		lines := differences(all, connections(drover.Stdout, keep), apart+listing)
