@@ -45,11 +45,7 @@ var allowances = []allowance{
 	{entry: "A server that a FILE_CHECK has taken out stays out through a reload.", covers: briefReturn},
 	{entry: "A server that a FILE_CHECK holds out brings no quorum at a reload.", lasts: true, covers: borrowedQuorum},
 	{entry: "A reload that leaves a quorum met does not report it as lost.", lasts: true, covers: falseQuorumLoss},
-	{entry: "A server that a reload adds takes the result of the same check on another.", lasts: true, covers: func(m *moment, key string) bool {
-		return m.replacesServers() &&
-			strings.Contains(key, " VS") &&
-			len(events(m.keepalived[key])) > len(events(m.drover[key]))
-	}},
+	{entry: "A server that a reload adds takes the result of the same check on another.", lasts: true, covers: checksAnew},
 	{entry: "After a reload, the quorum alone decides whether the sorry server serves.", lasts: true, covers: sorryServerStays},
 	{entry: "A server that is down stays out when a reload changes `lvs_method`.", lasts: true, covers: func(m *moment, key string) bool {
 		return m.changes("lvs_method") &&
@@ -259,7 +255,8 @@ func borrowedQuorum(m *moment, key string) bool {
 }
 
 // falseQuorumLoss covers a loss that keepalived reports in the middle of a reload. It judges the
-// remaining servers by the old quorum.
+// remaining servers by the old quorum, or by the servers up to one that it revives. A hysteresis can
+// then keep the quorum lost.
 func falseQuorumLoss(m *moment, key string) bool {
 	if m.step() != "reload" || m.drover[key] != "" || !strings.Contains(key, " VS") {
 		return false
@@ -270,10 +267,27 @@ func falseQuorumLoss(m *moment, key string) bool {
 		return m.revives()
 	case "DOWN":
 		remaining := slices.DeleteFunc(slices.Clone(m.oldFile), func(e entry) bool { return !m.file.has(e.block) })
-		return min(remaining.totalWeight(), m.file.totalWeight()) < m.oldFile.quorum() || m.replacesServers()
+		tooFewRemain := min(remaining.totalWeight(), m.file.totalWeight()) < m.oldFile.quorum()
+		staysLost := m.revives() && m.told.hasQuorum() && m.withinHysteresis()
+		return tooFewRemain || staysLost || m.replacesServers()
 	}
 
 	return false
+}
+
+// checksAnew covers what keepalived notifies while a failed server that a reload has replaced still
+// counts as up: the quorum that it brings, and with rs_init_notifies the server itself.
+func checksAnew(m *moment, key string) bool {
+	if !m.replacesServers() {
+		return false
+	}
+	if strings.Contains(key, " VS") {
+		return len(events(m.keepalived[key])) > len(events(m.drover[key]))
+	}
+
+	inFIFO := m.keepalived[key] == "UP, DOWN" && m.drover[key] == "DOWN"
+	inCalls := m.keepalived[key] == "notify_down, notify_up" && m.drover[key] == "notify_down" // calls are sorted
+	return inFIFO || inCalls
 }
 
 // sorryServerStays covers a pool in which keepalived's sorry server serves beside a real server, or

@@ -224,3 +224,49 @@ func TestScenarioQuorumRaces(t *testing.T) {
 		}
 	}
 }
+
+// TestScenarioLostQuorum: only a hysteresis explains that keepalived loses a quorum for good while it revives a server.
+func TestScenarioLostQuorum(t *testing.T) {
+	for name, c := range map[string]struct {
+		revived, weight string
+		want            bool
+	}{
+		"within the hysteresis": {"UP, DOWN", "2", true},
+		"no server is revived":  {"", "2", false},
+		"Drover misses a loss":  {"UP, DOWN", "1", false},
+	} {
+		file := draft{{"V", "quorum 3; hysteresis 1"}, {"V > " + serverBlock(1), "weight 4"}}
+		m := moment{
+			history: []string{"start", "reload"}, oldFile: file, file: file, told: observation{"fifo VS v": "UP"},
+			keepalived: observation{"fifo RS r": c.revived, "fifo VS v": "DOWN"},
+			drover:     observation{"server v 203.0.113.211:1": "-w " + c.weight},
+		}
+
+		if got := falseQuorumLoss(&m, "fifo VS v"); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
+
+// TestScenarioChecksAnew: Drover may leave out the UP of a failed server that a reload replaces, but not its DOWN.
+func TestScenarioChecksAnew(t *testing.T) {
+	const mark = "virtual_server fwmark ${ID}"
+	for name, c := range map[string]struct {
+		method, drover string
+		want           bool
+	}{
+		"Drover says DOWN": {"DR", "DOWN", true},
+		"Drover is silent": {"DR", "", false},
+		"Drover says UP":   {"DR", "UP", false},
+		"the server stays": {"NAT", "DOWN", false},
+	} {
+		m := moment{
+			history: []string{"start", "reload"}, oldFile: draft{{mark, "lvs_method NAT"}}, file: draft{{mark, "lvs_method " + c.method}},
+			keepalived: observation{"fifo RS r": "UP, DOWN"}, drover: observation{"fifo RS r": c.drover},
+		}
+
+		if got := checksAnew(&m, "fifo RS r"); got != c.want {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}
