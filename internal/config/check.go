@@ -103,7 +103,7 @@ func checkReader(kind checker.Kind, block string, table keyword.Table[Builder]) 
 		case checker.KindDNS:
 			c.DNS = &checker.DNS{Type: "SOA", Name: "."}
 		case checker.KindUDP:
-			c.UDP = &checker.UDP{MaxReply: 255}
+			c.UDP = newDatagram()
 		case checker.KindMisc:
 			c.Misc = &checker.Misc{}
 		case checker.KindFile:

@@ -21,25 +21,35 @@ func smtpKeywords() keyword.Table[Builder] {
 		parse.Row("host",
 			"another address that must answer: a separate check, with connect_ip, connect_port and bindto",
 			(*Builder).readHost),
-		parse.Row("helo_name", "", parse.Text(func(b *Builder) *string { return &b.check.SMTP.HELO })),
+		parse.Row("helo_name", "", readHELO),
 	}, connectRows)
 }
 
+var readHELO = parse.Text(func(b *Builder) *string { return &b.check.SMTP.HELO })
+
 var dnsTypes = strings.Fields("A NS CNAME SOA MX TXT AAAA")
 
+func (b *Builder) readDNSType(s *syntax.Statement) {
+	name := strings.ToUpper(b.Text(s))
+	if !slices.Contains(dnsTypes, name) {
+		b.Errorf(s, "%q: expected one of %s", name, joined(dnsTypes))
+		return
+	}
+	b.check.DNS.Type = name
+}
+
 var dnsKeywords = slices.Concat(keyword.Table[Builder]{
-	parse.Row("type", "", func(b *Builder, s *syntax.Statement) {
-		name := strings.ToUpper(b.Text(s))
-		if !slices.Contains(dnsTypes, name) {
-			b.Errorf(s, "%q: expected one of %s", name, joined(dnsTypes))
-			return
-		}
-		b.check.DNS.Type = name
-	}),
+	parse.Row("type", "", (*Builder).readDNSType),
 	parse.Row("name", "", parse.Text(func(b *Builder) *string { return &b.check.DNS.Name })),
 }, connectRows)
 
-var udpKeywords = slices.Concat(keyword.Table[Builder]{
+var udpKeywords = slices.Concat(datagramRows, connectRows)
+
+// newDatagram returns keepalived's defaults for UDP_CHECK.
+func newDatagram() *checker.UDP { return &checker.UDP{MaxReply: 255} }
+
+// datagramRows are the keywords that UDP_CHECK shares with client_check.
+var datagramRows = keyword.Table[Builder]{
 	parse.Row("payload", "", func(b *Builder, s *syntax.Statement) {
 		data, _, err := hexString(joined(s.Values()), false)
 		if err == nil && len(data) == 0 {
@@ -67,7 +77,7 @@ var udpKeywords = slices.Concat(keyword.Table[Builder]{
 		parse.Int(0, 65507, func(b *Builder) *int { return &b.check.UDP.MinReply })),
 	parse.Row("max_reply_length", "only if require_reply has data",
 		parse.Int(0, 65507, func(b *Builder) *int { return &b.check.UDP.MaxReply })),
-}, connectRows)
+}
 
 var miscKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("misc_path", "", func(b *Builder, s *syntax.Statement) {

@@ -33,12 +33,12 @@ const clientCheckDelay = 10 * time.Second
 
 var clientCheckRows = keyword.Table[Builder]{
 	parse.Once("client_check",
-		"Drover's own: a URL that other directors or agents request through the VIP; a failure "+
+		"Drover's own: a URL with http, https, tls, mysql, smtp, dns or udp, which other directors or agents request through the VIP; a failure "+
 			"changes the verdict, but no pool",
 		showErrors((*Builder).readClientCheck)),
 }
 
-var clientCheckKeywords = keyword.Table[Builder]{
+var clientCheckKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("status_code", "as in url; default: 200-299", (*Builder).readStatus),
 	parse.Row("regex", "as in url", (*Builder).readRegex),
 	parse.Row("regex_no_match", "", func(b *Builder, _ *syntax.Statement) { regex(b).Not = true }),
@@ -52,6 +52,30 @@ var clientCheckKeywords = keyword.Table[Builder]{
 			b.virtual.ClientCheck.Delay = d
 		}
 	}),
+	parse.Row("verify_certificate",
+		"for https and tls: check the certificate's name, dates and chain, with the CAs of the machine that sends the request",
+		parse.Bool(func(b *Builder) *bool { return &b.virtual.ClientCheck.Verify })),
+	parse.Row("ca", "a file of up to 8 kB: verify the certificate with these CAs instead", (*Builder).readClientCA),
+	parse.Row("helo_name", "for smtp; default: the sender's host name", readHELO),
+	parse.Row("type", "for dns, as in DNS_CHECK; default: SOA", (*Builder).readDNSType),
+}, datagramRows)
+
+func (b *Builder) readClientCA(s *syntax.Statement) {
+	// Without its CA, the check would pass any certificate, or fail a good one.
+	b.check.invalid = true
+	path := b.Text(s)
+	if path == "" {
+		return
+	}
+
+	t, err := checker.LoadTLS("", "", path, "")
+	if err != nil {
+		b.Errorf(s, "%v: the check is ignored", err)
+		return
+	}
+
+	b.check.invalid = false
+	b.virtual.ClientCheck.CA = t.Authorities()
 }
 
 func (b *Builder) readClientCheck(s *syntax.Statement) {
@@ -62,15 +86,11 @@ func (b *Builder) readClientCheck(s *syntax.Statement) {
 
 	c := &ClientCheck{Visit: checker.Visit{URL: s.Values()[0], Timeout: checker.VisitTimeout}, Delay: clientCheckDelay}
 	b.virtual.ClientCheck = c
-	b.url = &urlBuild{}
 
-	if s.HasBlock {
-		parse.BlockOrEmpty(b, "client_check", clientCheckKeywords, s)
+	if s.HasBlock && !b.readClientOptions(s, c) {
+		b.virtual.ClientCheck = nil
+		return
 	}
-
-	c.Status = b.url.Status
-	c.Regex = b.url.Regex
-	b.url = nil
 
 	if c.Regex != nil && c.Regex.Pattern == "" {
 		b.Errorf(s, "regex_no_match needs a regex line with a pattern: it is ignored")
@@ -83,6 +103,33 @@ func (b *Builder) readClientCheck(s *syntax.Statement) {
 	}
 }
 
+// readClientOptions reads the block with the health checks' own readers, and reports whether the check is usable.
+func (b *Builder) readClientOptions(s *syntax.Statement, c *ClientCheck) bool {
+	page := &urlBuild{}
+	check := &checkBuild{Check: checker.Check{SMTP: &checker.SMTP{}, DNS: &checker.DNS{}, UDP: newDatagram()}}
+
+	b.url, b.check = page, check
+	parse.BlockOrEmpty(b, "client_check", clientCheckKeywords, s)
+	b.url, b.check = nil, nil
+
+	c.Status = page.Status
+	c.Regex = page.Regex
+	c.Verify = c.Verify || c.CA != ""
+	c.HELO = check.SMTP.HELO
+	c.Type = check.DNS.Type
+
+	if len(check.UDP.Payload) > 0 || check.UDP.Require {
+		c.Datagram = check.UDP
+	}
+
+	return !check.invalid
+}
+
+// Speaks reports whether a request can go to a service of a protocol.
+func Speaks(v *checker.Visit, protocol lvs.Protocol) bool {
+	return protocol == lvs.TCP && v.Scheme().OverTCP() || protocol == lvs.UDP && v.Scheme().OverUDP()
+}
+
 // resolveClientCheck chooses the services that get the request. In a group with several ports, only the services with
 // the URL's port get it.
 func (b *Builder) resolveClientCheck(v *virtualBuild) {
@@ -92,7 +139,7 @@ func (b *Builder) resolveClientCheck(v *virtualBuild) {
 	}
 
 	c.Services = slices.DeleteFunc(slices.Clone(v.Services), func(k lvs.ServiceKey) bool {
-		return k.Protocol != lvs.TCP
+		return !Speaks(&c.Visit, k.Protocol)
 	})
 	otherPort := func(k lvs.ServiceKey) bool { return k.Addr.Port() != c.Services[0].Addr.Port() }
 	if slices.ContainsFunc(c.Services, otherPort) {
@@ -100,7 +147,12 @@ func (b *Builder) resolveClientCheck(v *virtualBuild) {
 	}
 
 	if len(c.Services) == 0 {
-		reason := v.title() + ": it needs a TCP service with an address; in a group, one with the URL's port: it is ignored"
+		needs := "TCP"
+		if c.Scheme().OverUDP() {
+			needs = "UDP"
+		}
+
+		reason := v.title() + ": it needs a " + needs + " service with an address; in a group, one with the URL's port: it is ignored"
 		b.Warn(v.At, "client_check", "%s", reason)
 
 		b.LeftOut = append(b.LeftOut, parse.LeftOut{Finding: syntax.Finding{
@@ -127,6 +179,15 @@ func (p *Writer) clientCheck(c *ClientCheck) {
 		if c.Regex != nil {
 			p.Value("regex", c.Regex.Pattern)
 			p.Value("must not match", c.Regex.Not)
+		}
+
+		p.Value("verify certificate", c.Verify)
+		p.Value("own CA", c.CA != "")
+		p.Value("helo name", c.HELO)
+		p.Value("type", c.Type)
+
+		if c.Datagram != nil {
+			p.datagram(c.Datagram)
 		}
 
 		p.Always("timeout", c.Timeout)

@@ -62,8 +62,7 @@ func (p *Writer) kind(c *checker.Check) {
 		p.Value("HELO", c.SMTP.HELO)
 
 	case c.UDP != nil:
-		p.Value("payload", fmt.Sprintf("%x", c.UDP.Payload))
-		p.Value("reply required", c.UDP.Require)
+		p.datagram(c.UDP)
 
 	case c.File != nil:
 		p.Value("file", c.File.Path)
@@ -115,4 +114,9 @@ func (p *Writer) url(u *checker.URL) {
 			p.Value("must not match", u.Regex.Not)
 		}
 	})
+}
+
+func (p *Writer) datagram(u *checker.UDP) {
+	p.Value("payload", fmt.Sprintf("%x", u.Payload))
+	p.Value("reply required", u.Require)
 }

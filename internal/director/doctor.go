@@ -108,7 +108,7 @@ func runDoctor(ctx context.Context, d *daemon.Director, others *machines.Part, v
 	}
 
 	if visit != nil && len(demanded) == 0 {
-		return nil, control.Invalid("url", "no TCP virtual server has the URL's address and port")
+		return nil, control.Invalid("url", "no virtual server has the URL's protocol, address and port")
 	}
 
 	r.AddRequests(configured, false, others.Name)

@@ -33,3 +33,41 @@ func TestSlowClientCheck(t *testing.T) {
 	c.prints("director1", "drover status --wide", `Requests\s+from\s+rs1\s[^:]+:[^:]+:80\s+\(server\s+rs2\)\s+fail`)
 	c.prints("director1", "drover doctor", `it lacks the VIP 192\.0\.2\.100, so it drops their packets`)
 }
+
+// TestSlowClientCheckOfUDP follows the doctor's advice, and then breaks one server of a UDP service.
+func TestSlowClientCheckOfUDP(t *testing.T) {
+	tier.Slow(t)
+	t.Parallel()
+
+	c := newFleet(t)
+	c.prints("director1", "drover doctor", `to \[192\.0\.2\.100\]:tcp:80 \(\S+\)\n +client_check http://192\.0\.2\.100/\n`)
+
+	c.write(c.file, c.run("director1", "cat "+c.file)+`
+virtual_server 192.0.2.100 53 {
+ lb_algo rr
+ lb_kind DR
+ protocol UDP
+ client_check udp://echo:53 {
+  require_reply 72 73
+  delay_loop 1
+ }
+ real_server 192.0.2.11 53 {
+ }
+ real_server 192.0.2.12 53 {
+ }
+}
+`)
+	c.run("director2", "drover reload")
+	c.run("director1", "drover reload")
+	c.prints("director1", "drover doctor", `udp://echo:53 was served through UDP 192\.0\.2\.100:53:\s+- to lvs2`)
+
+	// Each real server has the VIP too, and gets some of its own requests back.
+	c.startAgent("rs1", "agent.key", "")
+	c.startAgent("rs2", "agent.key", "")
+	c.must(c.StopServer(t.Context(), "director2"))
+	c.prints("director1", "drover doctor", `udp://echo:53 was served through UDP 192\.0\.2\.100:53:\s+- to rs1`)
+
+	// A program that listens on all addresses replies like this.
+	c.run("rs2", "nft 'add table ip t; add chain ip t c { type filter hook postrouting priority 0; }; add rule ip t c udp sport 53 ip saddr set 192.0.2.12'")
+	c.prints("director1", "drover status --wide", `returns\s+a\s+reply\s+from\s+192\.0\.2\.12\s+through\s+UDP\s+192\.0\.2\.100:53\s+\(server\s+rs2\)`)
+}

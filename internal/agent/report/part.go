@@ -116,7 +116,7 @@ func (p *part) handler(life context.Context, name string) http.Handler {
 	mux := http.NewServeMux()
 	p.takeOrders(life, mux)
 	mux.Handle("POST "+wire.CheckupPath, checkupHandler(checkup.Examine))
-	mux.Handle("POST "+request.Path, request.Handler(p.admitRequest, request.Send))
+	request.Serve(mux, p.admitRequest)
 
 	mux.HandleFunc("POST "+wire.ReportPath, func(w http.ResponseWriter, r *http.Request) {
 		var q wire.Question

@@ -7,21 +7,21 @@ import (
 
 	"github.com/drover-lvs/drover/internal/agent/realserver"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/doctor/request"
 )
 
 // admitRequest lets a director ask for requests only to the VIPs that root has named on this machine.
-func (p *part) admitRequest(to netip.AddrPort) error {
+func (p *part) admitRequest(q *request.Request) error {
 	p.mu.Lock()
 	named := p.settings.checked
 	p.mu.Unlock()
 
-	if slices.Contains(named, to.Addr()) ||
-		slices.Contains(ownVIPs(p.host.Snapshot()), to.Addr()) ||
-		slices.Contains(recordedVIPs(), to.Addr()) {
+	vip := q.To.Addr()
+	if slices.Contains(named, vip) || slices.Contains(ownVIPs(p.host.Snapshot()), vip) || slices.Contains(recordedVIPs(), vip) {
 		return nil
 	}
 
-	return fmt.Errorf(`its drover.conf lacks "client_check %s" in the block directors`, to.Addr())
+	return fmt.Errorf(`its drover.conf lacks "client_check %s" in the block directors`, vip)
 }
 
 // recordedVIPs returns the VIPs that "drover realserver up" has set up.

@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor/examine"
+	"github.com/drover-lvs/drover/internal/doctor/request"
 )
 
 func TestRequestsGoOnlyToVIPs(t *testing.T) {
@@ -27,7 +28,7 @@ func TestRequestsGoOnlyToVIPs(t *testing.T) {
 	}
 
 	for to, want := range map[string]bool{"192.0.2.100:80": true, "192.0.2.101:443": true, "192.0.2.7:80": false} {
-		if err := p.admitRequest(netip.MustParseAddrPort(to)); (err == nil) != want {
+		if err := p.admitRequest(&request.Request{To: netip.MustParseAddrPort(to)}); (err == nil) != want {
 			t.Errorf("%s: got %v", to, err)
 		}
 	}

@@ -76,7 +76,7 @@ if there was nothing that it could examine.`,
 	flags.StringSliceVar(&f.vips, "vip", nil, "examine a real server of `VIP[:PORT]`; may be repeated")
 	flags.StringVar(&f.mode, "mode", "", "how this real server gets its packets: dr, nat or tun")
 	flags.StringVar(&f.gateway, "gateway", "", "with nat, the director's `ADDRESS` on this network")
-	flags.StringVar(&f.request, "request", "", "on a director, have other machines fetch `URL` through the VIP")
+	flags.StringVar(&f.request, "request", "", "on a director, have other machines request `URL` through the VIP")
 	flags.StringVar(&f.lang, "lang", "", "en or zh (default: by LC_ALL, LC_MESSAGES or LANG)")
 	flags.BoolVar(&f.fix, "fix", false, "show the safe repairs, ask, and apply them")
 	flags.BoolVarP(&f.yes, "yes", "y", false, "with --fix, don't ask")

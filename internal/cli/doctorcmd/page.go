@@ -62,6 +62,8 @@ func (d *doctorPage) report(r *examine.Report, fixing bool) {
 			"没有发现迁移到 Drover 后会失效的配置。"))
 	}
 
+	d.suggestions(r.Suggestions)
+
 	if len(r.NotExamined) > 0 {
 		d.blank()
 		d.text(ui.Bold, d.say("Not examined:", "未检查："))
@@ -134,14 +136,19 @@ func (d *doctorPage) each(problems []status.Problem, show func(*status.Problem, 
 		}
 
 		if more := run - mostOfAKind; more > 0 {
-			d.labelled(ui.Cell{}, 2, ui.Cell{
-				Text:  fmt.Sprintf(d.say("and %d more like this; --json lists all", "还有 %d 条同类内容，可用 --json 查看全部"), more),
-				Style: ui.Faint,
-			})
+			d.more(more)
 		}
 
 		run = 0
 	}
+}
+
+// more counts the entries that the page leaves out.
+func (d *doctorPage) more(n int) {
+	d.labelled(ui.Cell{}, 2, ui.Cell{
+		Text:  fmt.Sprintf(d.say("and %d more like this; --json lists all", "还有 %d 条同类内容，可用 --json 查看全部"), n),
+		Style: ui.Faint,
+	})
 }
 
 func (d *doctorPage) finding(p *status.Problem, w status.Words) {

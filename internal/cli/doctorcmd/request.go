@@ -1,8 +1,10 @@
 package doctorcmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/cli/local"
@@ -35,8 +37,8 @@ func (d *doctorPage) requests(checks []status.ClientCheck) {
 		}
 
 		d.blank()
-		d.text(ui.Plain, d.say(c.URL+" was served through "+c.Service.String()+":",
-			"经 "+c.Service.String()+" 访问 "+c.URL+" 成功："))
+		d.text(ui.Plain, d.say(c.URL+" was served through "+c.Name()+":",
+			"经 "+c.Name()+" 访问 "+c.URL+" 成功："))
 
 		for _, w := range passed {
 			text := d.say("to "+w.From, "来自 "+w.From)
@@ -45,5 +47,28 @@ func (d *doctorPage) requests(checks []status.ClientCheck) {
 			}
 			d.labelled(ui.Cell{Text: "  -"}, 4, ui.Cell{Text: text})
 		}
+	}
+}
+
+// suggestions prints the lines that would give more virtual servers a client_check. It never wraps one, so that it can be pasted.
+func (d *doctorPage) suggestions(list []examine.Suggestion) {
+	if len(list) == 0 {
+		return
+	}
+
+	d.blank()
+	d.text(ui.Bold, d.say("To have another machine test the VIP as a client, add these lines:", "如需让另一台机器以客户端身份测试 VIP，请添加以下配置："))
+
+	for _, s := range list[:min(len(list), mostOfAKind)] {
+		place := fmt.Sprintf("%s:%d", filepath.Base(s.File), s.Line)
+		d.labelled(ui.Cell{Text: "  -"}, 4, ui.Cell{Text: d.say("to "+s.VirtualServer+" ("+place+")", s.VirtualServer+"（"+place+"）")})
+
+		for _, line := range s.Lines {
+			d.err = cmp.Or(d.err, d.p.Printf("      %s\n", line))
+		}
+	}
+
+	if more := len(list) - mostOfAKind; more > 0 {
+		d.more(more)
 	}
 }

@@ -16,8 +16,8 @@ const CauseDirector Cause = "director"
 
 var requestFailures = []Kind{{
 	RequestWrong, status.Critical, AnyDirector,
-	Text{"$url returns $result through $via", "$fits", "see the logs of the web server and the application on $place$hint"},
-	Text{"经 $via 访问 $url，返回$result", "$fits", "请查看 $place 上 Web 服务器和应用程序的日志$hint"},
+	Text{"$url returns $result through $via", "$fits", "see the logs of $program on $place$hint"},
+	Text{"经 $via 访问 $url，返回$result", "$fits", "请查看 $place 上$program日志$hint"},
 }, {
 	RequestFails, status.Critical, AnyDirector,
 	Text{"Requests for $url through $via fail", "$result; $fits", `to tell these apart, run "$check" on $place$hint`},
@@ -29,17 +29,17 @@ var requestFailures = []Kind{{
 }, {
 	RequestFailsByRouter, status.Warning, AnyDirector,
 	Text{
-		"Requests to $service fail through the router $router, but pass without it", "$result; the router may have a stale neighbour entry, a wrong route, a filter or a small MTU",
+		"Requests to $via fail through the router $router, but pass without it", "$result; the router may have a stale neighbour entry, a wrong route, a filter or a small MTU",
 		"on $router, check the neighbour entry, the route and the filter for $vip",
 	},
 	Text{
-		"经路由器 $router 访问 $service 失败，不经路由器则正常", "$result；路由器的邻居表项可能已过期，也可能是路由、过滤规则或 MTU 有误",
+		"经路由器 $router 访问 $via 失败，不经路由器则正常", "$result；路由器的邻居表项可能已过期，也可能是路由、过滤规则或 MTU 有误",
 		"请在 $router 上检查 $vip 的邻居表项、路由和过滤规则",
 	},
 }, {
 	RequestNotSent, status.Notice, Here,
-	Text{"The client_check of $service is not sent", "$reason", "it needs another director or an agent that can reach the VIP, and a machines block on $director"},
-	Text{"$service 的 client_check 未能发出", "$reason", "需要另一台能访问 VIP 的调度器或 agent，并且 $director 上要有 machines 块"},
+	Text{"The client_check of $via is not sent", "$reason", "it needs another director or an agent that can reach the VIP, and a machines block on $director"},
+	Text{"$via 的 client_check 未能发出", "$reason", "需要另一台能访问 VIP 的调度器或 agent，并且 $director 上要有 machines 块"},
 }}
 
 // IsRequestFailure reports whether a code stands for failed requests. During one outage, one such

@@ -1,7 +1,6 @@
 package problem
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -10,7 +9,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/checker"
-	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // A Found is a problem that still needs the value $director.
@@ -26,6 +24,7 @@ func OfRequests(c *status.ClientCheck, name func(netip.Addr) string) (found []Fo
 	if c.Unsent != "" && len(c.Failures) == 0 {
 		return []Found{{Code: RequestNotSent, Values: status.Values{
 			"service": c.Service.String(),
+			"via":     c.Name(),
 			"url":     c.URL,
 			"reason":  c.Unsent,
 		}}}
@@ -57,7 +56,7 @@ func OfRequests(c *status.ClientCheck, name func(netip.Addr) string) (found []Fo
 			p.Values["machine"] = at
 			p.Values["address"] = server.String()
 			p.Values["server"] = at
-			set(p.Values, "via", c.Service.String()+" (server "+at+")", c.Service.String()+"（服务器 "+at+"）")
+			set(p.Values, "via", c.Name()+" (server "+at+")", c.Name()+"（服务器 "+at+"）")
 			set(p.Values, "place", at, at)
 		}
 
@@ -98,20 +97,25 @@ func ofFailures(c *status.ClientCheck, failures []status.RequestFailure, oneServ
 		"vip":     c.Service.Addr().String(),
 		"url":     c.URL,
 		"from":    strings.Join(senders, ", "),
-		"via":     c.Service.String(),
+		"via":     c.Name(),
 		"stage":   string(shown.Stage),
 		"count":   strconv.Itoa(count),
 	}
 
-	set(v, "place", "the real servers", "各真实服务器")
-	sayProgress(v, shown)
-	sayOption(v, shown, c.Timeout)
-	sayCheck(v, shown, c)
+	if c.UDP {
+		v["protocol"] = "udp"
+	}
+
+	scheme := (&checker.Visit{URL: c.URL}).Scheme()
+	requestWords{v, c, shown, scheme}.say()
 
 	passes := func(w status.RequestWay) bool { return !w.ByRouter && w.Passed.After(since) }
 	switch {
+	case refusesSender(scheme, shown):
+		return Found{RequestFailsFrom, since, v}
 	case shown.Stage.Responded():
-		if shown.Status/100 == 3 && oneServer && c.Servers > 1 { // a client follows it, and may get to another server
+		redirects := scheme.IsHTTP() && shown.Status/100 == 3
+		if redirects && oneServer && c.Servers > 1 { // a client follows it, and may get to another server
 			v[Tentative] = "true"
 		}
 		return Found{RequestWrong, since, v}
@@ -126,66 +130,23 @@ func ofFailures(c *status.ClientCheck, failures []status.RequestFailure, oneServ
 	return Found{RequestFailsFrom, since, v}
 }
 
+// refusesSender reports whether a server has refused a request because of its source, so that clients may be served.
+func refusesSender(scheme checker.Scheme, f *status.RequestFailure) bool {
+	switch {
+	case f.Stage != checker.WrongStatus:
+		return false
+	case scheme == checker.SchemeMySQL:
+		return f.Status == checker.MySQLHostNotAllowed || f.Status == checker.MySQLHostBlocked
+	case scheme == checker.SchemeDNS:
+		return f.Status == dnsRefused
+	case scheme == checker.SchemeSMTP:
+		return f.Status/100 == 5 // a policy; a server in trouble says 421
+	default:
+		return false
+	}
+}
+
 func set(v status.Values, name, english, chinese string) {
 	v[name] = english
 	v[name+InChinese] = chinese
-}
-
-// sayProgress sets $result to how far a request has got, and $fits to the causes that fit.
-func sayProgress(v status.Values, f *status.RequestFailure) {
-	bytes := strconv.FormatInt(f.Bytes, 10)
-	set(v, "fits", "the application or something that it needs is broken, or a setting such as the port or proxy_protocol is wrong", "应用程序或其依赖有故障，或者端口、proxy_protocol 等设置有误")
-
-	switch {
-	case f.Lost:
-		set(v, "result", "the SYN reaches no real server", "SYN 没有到达任何真实服务器")
-		set(v, "fits", "another machine may answer for the VIP, or a route, a filter or an access rule may stop the SYN", "可能有其他机器应答了 VIP，或路由、过滤规则、访问规则拦截了 SYN")
-	case f.Stage == checker.NoSYNACK:
-		set(v, "result", "no SYN-ACK comes back", "没有收到 SYN-ACK")
-		set(v, "fits", "the server may be down, or lack the VIP, a listener or a route back, or a firewall may drop the packets", "服务器可能已宕机，或缺少 VIP、监听程序、回程路由，也可能是防火墙丢弃了报文")
-	case f.Stage == checker.SYNRefused:
-		set(v, "result", "the connection is refused", "连接被拒绝")
-		set(v, "fits", "no program may listen on the VIP, or a firewall may reject the SYN", "可能没有程序监听 VIP，或防火墙拒绝了 SYN")
-	case f.Stage == checker.Stalled:
-		set(v, "result", "the response stalls after "+bytes+" bytes", "响应在 "+bytes+" 字节后停滞")
-		set(v, "fits", "the application may be slow or hang, or a small MTU or a filter may drop packets", "应用程序可能很慢或已卡住，或 MTU 过小、过滤规则导致丢包")
-	case f.Stage == checker.Closed:
-		set(v, "result", "the connection is closed after "+bytes+" bytes", "连接在 "+bytes+" 字节后被关闭")
-		set(v, "fits", "the application may fail, or a firewall may reset the connection", "应用程序可能出错，或防火墙重置了连接")
-	case f.Stage == checker.WrongStatus:
-		set(v, "result", "status "+strconv.Itoa(f.Status), "状态码 "+strconv.Itoa(f.Status))
-	case f.Stage == checker.WrongText:
-		set(v, "result", "the wrong text", "的内容不符")
-	default:
-		set(v, "result", "a TLS error or invalid HTTP", "的是 TLS 错误或无效的 HTTP 响应")
-	}
-}
-
-// sayOption sets $hint to the option of client_check that would accept the response, if the site
-// may be working as intended.
-func sayOption(v status.Values, f *status.RequestFailure, timeout float64) {
-	switch {
-	case f.Stage == checker.Stalled:
-		set(v, "hint",
-			fmt.Sprintf("; if the page is just slow, raise connect_timeout in client_check: a request may wait %g s at a time, and %g s in all",
-				timeout, checker.VisitSteps*timeout),
-			fmt.Sprintf("；如果只是页面慢，请调大 client_check 的 connect_timeout：目前每次最多等待 %g 秒，总共 %g 秒",
-				timeout, checker.VisitSteps*timeout))
-	case f.Stage == checker.WrongStatus && f.Status < 500:
-		set(v, "fits", "the URL's host name or path may be wrong, or the site may send this status on purpose", "URL 的主机名或路径可能有误，也可能网站本来就返回这个状态码")
-		set(v, "hint", fmt.Sprintf("; if the status is right, add %d to status_code in client_check", f.Status), fmt.Sprintf("；如果状态码无误，请把 %d 加入 client_check 的 status_code", f.Status))
-	}
-}
-
-// sayCheck sets $check to the command that tells the causes apart, and $place if that does not run on a real server.
-func sayCheck(v status.Values, f *status.RequestFailure, c *status.ClientCheck) {
-	switch {
-	case f.Lost:
-		v["check"] = fmt.Sprintf("tcpdump -eni any host %s and port %d", c.Service.Addr(), c.Service.Port())
-		set(v, "place", "the director", "调度器")
-	case c.Mode != "" && (f.Stage == checker.NoSYNACK || f.Stage == checker.SYNRefused):
-		v["check"] = "drover doctor --vip " + shell.Quote(c.Service.String()) + " --mode " + shell.Quote(c.Mode)
-	default: // it shows listeners, half-open connections, unread requests and retransmissions
-		v["check"] = "ss -tani"
-	}
 }

@@ -69,6 +69,7 @@ func TestOfRequests(t *testing.T) {
 			[]string{"request_fails_from|rs1|a|2|the connection is closed after 7 bytes"},
 		},
 	} {
+		row.URL = "http://a/"
 		var got []string
 		for _, p := range OfRequests(&row.ClientCheck, func(a netip.Addr) string { return "rs" + a.String()[8:] }) {
 			got = append(got, strings.Join([]string{string(p.Code), p.Values["machine"], p.Values["from"], p.Values["count"], p.Values["result"]}, "|"))
@@ -96,7 +97,7 @@ func TestAdviceForRequests(t *testing.T) {
 		"without VIP": {checker.Progress{Stage: checker.NoSYNACK}, "", apart + `"ss -tani" on the real servers`},
 		"lost":        {checker.Progress{Stage: checker.NoSYNACK}, "dr", apart + `"tcpdump -eni any host 192.0.2.100 and port 80" on the director`},
 	} {
-		c := status.ClientCheck{Service: netip.MustParseAddrPort("192.0.2.100:80"), Timeout: 3, Mode: row.mode, Failures: []status.RequestFailure{{Progress: row.Progress, Lost: name == "lost"}}}
+		c := status.ClientCheck{URL: "http://a/", Service: netip.MustParseAddrPort("192.0.2.100:80"), Timeout: 3, Mode: row.mode, Failures: []status.RequestFailure{{Progress: row.Progress, Lost: name == "lost"}}}
 		found := OfRequests(&c, nil)[0]
 		p := Describe(found.Code, found.Since, found.Values)
 		if p.Advice != row.want || p.Why == "" || !IsRequestFailure(p.Code) || strings.Contains(p.Chinese.Advice, "器 上") {
@@ -130,7 +131,7 @@ func TestOneServersRedirectIsAWarning(t *testing.T) {
 		"the only one does":    {301, 1, 1, status.Critical},
 		"one of two fails":     {404, 1, 2, status.Critical},
 	} {
-		c := &status.ClientCheck{Servers: row.servers}
+		c := &status.ClientCheck{URL: "http://a/", Servers: row.servers}
 		for i := range row.failing {
 			server := netip.AddrFrom4([4]byte{192, 0, 2, byte(11 + i)})
 			c.Failures = append(c.Failures, status.RequestFailure{Server: server, Progress: checker.Progress{Stage: checker.WrongStatus, Status: row.status}})
@@ -139,6 +140,53 @@ func TestOneServersRedirectIsAWarning(t *testing.T) {
 		found := OfRequests(c, netip.Addr.String)[0]
 		if got := Describe(found.Code, found.Since, found.Values).Level; got != row.want {
 			t.Errorf("%s: got %s, want %s", name, got, row.want)
+		}
+	}
+}
+
+func TestWordsForEachProtocol(t *testing.T) {
+	type progress = checker.Progress
+	refusal := func(code int) progress { return progress{Stage: checker.WrongStatus, Status: code} }
+	certificate := func(flaw checker.Flaw) progress { return progress{Stage: checker.BadCertificate, Flaw: flaw} }
+
+	for _, row := range []struct {
+		url string
+		progress
+		level status.Level
+		want  string
+	}{
+		{"mysql://a", refusal(1040), status.Critical, "returns MySQL error 1040 through 192.0.2.100:53: the server has reached max_connections"},
+		{"mysql://a", refusal(1130), status.Warning, "create the account drover_check"},
+		{"mysql://a", refusal(1129), status.Warning, "flush-hosts"},
+		{"mysql://a", progress{Stage: checker.Garbled}, status.Critical, "something that is not MySQL"},
+		{"smtp://a", refusal(421), status.Critical, "returns SMTP status 421"},
+		{"smtp://a", refusal(554), status.Warning, `run "journalctl -e"`},
+		{"smtp://a", progress{Stage: checker.Stalled}, status.Warning, "if the server is just slow"},
+		{"dns://a", refusal(2), status.Critical, "returns DNS error SERVFAIL through UDP 192.0.2.100:53"},
+		{"dns://a", refusal(5), status.Warning, "answers with DNS error REFUSED"},
+		{"dns://a", progress{Stage: checker.NoSYNACK}, status.Warning, "no reply comes back"},
+		{"dns://a", progress{Stage: checker.SYNRefused}, status.Warning, `run "ss -uan"`},
+		{"dns://a", progress{Stage: checker.WrongSource, ReplyFrom: netip.MustParseAddr("192.0.2.11")}, status.Critical, "returns a reply from 192.0.2.11"},
+		{"udp://a:53", progress{Stage: checker.WrongText}, status.Critical, "the wrong reply"},
+		{"tls://a", progress{Stage: checker.Garbled, InTLSHandshake: true}, status.Critical, "an error in the TLS handshake"},
+		{"tls://a", progress{Stage: checker.Stalled, InTLSHandshake: true}, status.Warning, "the TLS handshake stalls"},
+		{"tls://a", progress{Stage: checker.Closed, InTLSHandshake: true}, status.Warning, "closed during the TLS handshake"},
+		{"tls://a", certificate(checker.FlawTime), status.Critical, "or the clock of lvs2 is wrong"},
+		{"tls://a", certificate(checker.FlawName), status.Critical, "a certificate for another name"},
+		{"https://a/", certificate(checker.FlawChain), status.Critical, "set ca in client_check"},
+	} {
+		c := status.ClientCheck{
+			Service:  netip.MustParseAddrPort("192.0.2.100:53"),
+			URL:      row.url,
+			UDP:      (&checker.Visit{URL: row.url}).Scheme().OverUDP(),
+			Failures: []status.RequestFailure{{From: "lvs2", Progress: row.progress}},
+		}
+
+		found := OfRequests(&c, nil)[0]
+		p := Describe(found.Code, found.Since, found.Values)
+
+		if text := p.What + ": " + p.Why + "; " + p.Advice; p.Level != row.level || !strings.Contains(text, row.want) {
+			t.Errorf("got %s %q, want %s %q", p.Level, text, row.level, row.want)
 		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 // A ClientCheck has the results of client_check for one service. Only a director that forwards the service has them.
 type ClientCheck struct {
 	Service netip.AddrPort `json:"service"`
+	UDP     bool           `json:"udp,omitempty"` // the service is of UDP, and not of TCP
 	URL     string         `json:"url"`
 	Servers int            `json:"real_servers"`    // that get new connections
 	Rounds  int            `json:"rounds"`          // of requests, since this director began to forward the service
@@ -25,6 +26,14 @@ type ClientCheck struct {
 	Unreached []netip.Addr `json:"unreached,omitempty"`
 	// Unsent says why no request of the last round counts. It is absent if one does.
 	Unsent string `json:"not_sent,omitempty"`
+}
+
+// Name returns the service's address for people. A service of TCP may have the same address as one of UDP.
+func (c *ClientCheck) Name() string {
+	if c.UDP {
+		return "UDP " + c.Service.String()
+	}
+	return c.Service.String()
 }
 
 // A RequestWay is a machine that sends a client's request, and its route.

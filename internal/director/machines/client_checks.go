@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/machines/clientcheck"
+	"github.com/drover-lvs/drover/internal/doctor/request"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
@@ -35,6 +36,12 @@ type checkPlan struct {
 
 func (c *checkPlan) target() netip.AddrPort { return c.settings.Target(c.service) }
 
+func (c *checkPlan) overUDP() bool { return c.service.Protocol == lvs.UDP }
+
+func (c *checkPlan) newCheck() *clientcheck.Check {
+	return clientcheck.New(request.Request{Visit: c.settings.Visit, To: c.target(), UDP: c.overUDP()}, c.settings.Delay)
+}
+
 func planOf(v *config.VirtualServer, settings *config.ClientCheck, service lvs.ServiceKey) checkPlan {
 	return checkPlan{*settings, service, v.Restricted, v.Allow, v.Announced}
 }
@@ -55,7 +62,7 @@ func clientChecksOf(c *config.Config, old []*clientCheck) (list []*clientCheck) 
 			if at := slices.IndexFunc(old, unchanged); at >= 0 {
 				list = append(list, old[at])
 			} else {
-				list = append(list, &clientCheck{clientcheck.New(plan.settings.Visit, plan.target(), plan.settings.Delay), plan})
+				list = append(list, &clientCheck{plan.newCheck(), plan})
 			}
 		}
 	}
@@ -88,7 +95,7 @@ func (p *Part) runClientCheck(ctx context.Context, c *clientCheck, all *sites) {
 func (p *Part) learnRouters(c *clientCheck) {
 	for _, d := range p.otherDirectors() {
 		for i := 0; d.snapshot != nil && i < len(d.snapshot.ClientChecks); i++ {
-			if other := &d.snapshot.ClientChecks[i]; other.Service == c.target() {
+			if other := &d.snapshot.ClientChecks[i]; other.Service == c.target() && other.UDP == c.overUDP() {
 				c.Learn(other)
 			}
 		}
@@ -109,28 +116,26 @@ func (p *Part) clientCheckStatus() (list []status.ClientCheck) {
 	return list
 }
 
-// virtualAt returns the TCP service that gets the connections to an address, and its virtual server or nil.
-func (p *Part) virtualAt(to netip.AddrPort) (*config.VirtualServer, lvs.ServiceKey) {
+// admitRequest lets another director ask for requests to this director's own services only.
+func (p *Part) admitRequest(q *request.Request) error {
+	protocol := lvs.TCP
+	if q.UDP {
+		protocol = lvs.UDP
+	}
+
+	allPorts := netip.AddrPortFrom(q.To.Addr(), 0)
+	getsIt := func(key lvs.ServiceKey) bool {
+		return key.Protocol == protocol && (key.Addr == q.To || key.Addr == allPorts)
+	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	for _, want := range []netip.AddrPort{to, netip.AddrPortFrom(to.Addr(), 0)} {
-		for i := range p.config.VirtualServers {
-			for _, key := range p.config.VirtualServers[i].Services {
-				if key.Protocol == lvs.TCP && key.Addr == want {
-					return &p.config.VirtualServers[i], key
-				}
-			}
+	for i := range p.config.VirtualServers {
+		if slices.ContainsFunc(p.config.VirtualServers[i].Services, getsIt) {
+			return nil
 		}
 	}
 
-	return nil, lvs.ServiceKey{}
-}
-
-// admitRequest lets another director ask for requests to this director's own services only.
-func (p *Part) admitRequest(to netip.AddrPort) error {
-	if v, _ := p.virtualAt(to); v == nil {
-		return fmt.Errorf("its keepalived.conf has no virtual server %s", to)
-	}
-	return nil
+	return fmt.Errorf("its keepalived.conf has no virtual server %s", q.To)
 }

@@ -50,7 +50,7 @@ func TestReloadKeepsEqualChecks(t *testing.T) {
 func TestWhereRequestsMayGo(t *testing.T) {
 	p := &Part{config: checkedConfig(t, "http://a/")}
 	for to, want := range map[string]bool{"192.0.2.101:80": true, "192.0.2.100:53": false, "192.0.2.11:80": false} {
-		if err := p.admitRequest(netip.MustParseAddrPort(to)); (err == nil) != want {
+		if err := p.admitRequest(&request.Request{To: netip.MustParseAddrPort(to)}); (err == nil) != want {
 			t.Errorf("%s: got %v", to, err)
 		}
 	}
@@ -102,10 +102,21 @@ func TestSendBy(t *testing.T) {
 	} {
 		r := sendBy(func(_ context.Context, _ string, _, answer any) error {
 			return errors.Join(json.Unmarshal([]byte(row.answer), answer), row.err)
-		})(t.Context(), request.Request{})
+		})(t.Context(), request.Request{Visit: checker.Visit{URL: "http://a/"}})
 		if got := string(r.Stage) + " " + r.Reason; got != row.want {
 			t.Errorf("got %q, want %q", got, row.want)
 		}
+	}
+
+	firstVersion := sendBy(func(_ context.Context, path string, _, _ any) error {
+		if path != request.Path {
+			return trust.ErrAnswer
+		}
+		return nil
+	})
+	r := firstVersion(t.Context(), request.Request{Visit: checker.Visit{URL: "https://a/", Verify: true}})
+	if want := request.NotSent("its version of Drover can't send this request: upgrade it"); r != want {
+		t.Errorf("got %+v, want %+v", r, want)
 	}
 }
 

@@ -37,7 +37,7 @@ func (p *Part) SendByHand(ctx context.Context, c *config.Config, visit *checker.
 
 	for _, plan := range plansByHand(c, visit) {
 		group.Go(func() {
-			check := clientcheck.New(plan.settings.Visit, plan.target(), plan.settings.Delay)
+			check := plan.newCheck()
 			site, err := all.of(ctx, &plan)
 			if err == nil {
 				if len(site.Senders) == 0 {
@@ -86,8 +86,8 @@ func sendByRouter(ctx context.Context, q request.Request) request.Result {
 	}
 }
 
-// plansByHand returns the configured checks, or those for a request: one for each TCP service with
-// the URL's port, and with its address if the URL has one. A service whose client_check has that
+// plansByHand returns the configured checks, or those for a request: one for each service with the URL's
+// protocol and port, and with its address if the URL has one. A service whose client_check has that
 // URL applies its options.
 func plansByHand(c *config.Config, visit *checker.Visit) (plans []checkPlan) {
 	if visit == nil {
@@ -103,7 +103,7 @@ func plansByHand(c *config.Config, visit *checker.Visit) (plans []checkPlan) {
 			port := key.Addr.Port()
 			portMatches := port == 0 || port == visit.Port()
 			addressMatches := !vip.IsValid() || vip == key.Addr.Addr()
-			if key.Protocol == lvs.TCP && portMatches && addressMatches {
+			if config.Speaks(visit, key.Protocol) && portMatches && addressMatches {
 				settings := c.VirtualServers[i].ClientCheck
 				if settings == nil || settings.URL != visit.URL {
 					settings = &config.ClientCheck{Visit: *visit}

@@ -27,7 +27,10 @@ type finder struct {
 	next     *search
 }
 
-type flow struct{ client, virtual netip.AddrPort }
+type flow struct {
+	protocol        lvs.Protocol
+	client, virtual netip.AddrPort
+}
 
 // A search is one scan. Until it begins, callers add their flows.
 type search struct {
@@ -36,8 +39,18 @@ type search struct {
 	done    chan struct{}
 }
 
-// find implements clientcheck.Site.Find, with a scan that begins after the call.
-func (f *finder) find(to netip.AddrPort, clients []netip.AddrPort) map[netip.AddrPort]netip.Addr {
+// of returns the clientcheck.Site.Find of a service.
+func (f *finder) of(s *lvs.Service) func(netip.AddrPort, []netip.AddrPort) map[netip.AddrPort]netip.Addr {
+	return func(to netip.AddrPort, clients []netip.AddrPort) map[netip.AddrPort]netip.Addr {
+		if s.Protocol == lvs.UDP && s.Flags&lvs.OnePacket != 0 { // its datagrams leave no entries
+			return nil
+		}
+		return f.find(s.Protocol, to, clients)
+	}
+}
+
+// find looks the clients' connections up, in a scan that begins after the call.
+func (f *finder) find(protocol lvs.Protocol, to netip.AddrPort, clients []netip.AddrPort) map[netip.AddrPort]netip.Addr {
 	f.mu.Lock()
 	first := f.next == nil
 	if first {
@@ -46,7 +59,7 @@ func (f *finder) find(to netip.AddrPort, clients []netip.AddrPort) map[netip.Add
 
 	s := f.next
 	for _, client := range clients {
-		s.servers[flow{client, to}] = netip.Addr{}
+		s.servers[flow{protocol, client, to}] = netip.Addr{}
 	}
 	f.mu.Unlock()
 
@@ -61,7 +74,7 @@ func (f *finder) find(to netip.AddrPort, clients []netip.AddrPort) map[netip.Add
 
 	servers := map[netip.AddrPort]netip.Addr{}
 	for _, client := range clients {
-		if server := s.servers[flow{client, to}]; server.IsValid() {
+		if server := s.servers[flow{protocol, client, to}]; server.IsValid() {
 			servers[client] = server
 		}
 	}
@@ -85,8 +98,8 @@ func (f *finder) run(s *search) {
 	began := time.Now()
 
 	err := f.scan(func(c lvs.Connection) bool {
-		at := flow{c.Client, c.Virtual}
-		if _, wanted := s.servers[at]; wanted && c.Protocol == lvs.TCP && c.Destination.Port() != 0 {
+		at := flow{c.Protocol, c.Client, c.Virtual}
+		if _, wanted := s.servers[at]; wanted && c.Destination.Port() != 0 {
 			s.servers[at] = c.Destination.Addr()
 		}
 		read++

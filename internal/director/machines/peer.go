@@ -59,7 +59,7 @@ func (p *Part) pollPeer(ctx context.Context, plan plan, d *peer) {
 // director from polling other machines.
 func (p *Part) answerPeers(ctx context.Context, plan plan) {
 	mux := http.NewServeMux()
-	mux.Handle("POST "+request.Path, request.Handler(p.admitRequest, request.Send))
+	request.Serve(mux, p.admitRequest)
 
 	mux.HandleFunc("POST "+snapshotPath, func(w http.ResponseWriter, r *http.Request) {
 		var mark bookmark

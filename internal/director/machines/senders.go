@@ -148,7 +148,9 @@ func sendBy(call callFunc) sendFunc {
 		ctx, cancel := context.WithTimeout(ctx, q.ResultTimeout())
 		defer cancel()
 
-		switch err := call(ctx, request.Path, q, &r); {
+		switch err := call(ctx, q.Path(), q, &r); {
+		case errors.Is(err, trust.ErrAnswer) && q.Path() != request.Path:
+			return request.NotSent("its version of Drover can't send this request: upgrade it")
 		case errors.Is(err, trust.ErrAnswer):
 			return request.NotSent("its version of Drover can't send requests")
 		case err != nil && ctx.Err() != nil:
@@ -161,6 +163,8 @@ func sendBy(call callFunc) sendFunc {
 
 		r.Reason = problem.OneLine(r.Reason)
 		r.Router = r.Router.WithZone("")
+		r.ReplyFrom = r.ReplyFrom.WithZone("")
+		r.Flaw = checker.Flaw(problem.OneLine(string(r.Flaw)))
 		return r
 	}
 }

@@ -92,7 +92,7 @@ func (s *sites) of(ctx context.Context, c *checkPlan) (*clientcheck.Site, error)
 	site := &clientcheck.Site{
 		Senders: c.choose(v.senders()),
 		Shared:  c.shared || shared,
-		Find:    s.finder.find,
+		Find:    s.finder.of(&service.Service),
 		Trials:  s.trials,
 		Sticky:  isSticky(&service.Service),
 		Mode:    modeOf(service.Destinations),

@@ -123,11 +123,11 @@ func TestFinder(t *testing.T) {
 			return failure
 		}}
 
-		f.find(vip, nil)
+		f.find(lvs.TCP, vip, nil)
 		var group sync.WaitGroup
 		for port, want := range map[uint16]string{1: "map[192.0.2.2:1:192.0.2.11]", 2: "map[]", 3: "map[]"} {
 			group.Go(func() {
-				if got := f.find(vip, []netip.AddrPort{client(port)}); got == nil || fmt.Sprint(got) != want {
+				if got := f.find(lvs.TCP, vip, []netip.AddrPort{client(port)}); got == nil || fmt.Sprint(got) != want {
 					t.Errorf("port %d: got %v, want %s", port, got, want)
 				}
 			})
@@ -139,13 +139,13 @@ func TestFinder(t *testing.T) {
 		}
 
 		more = MostScanned
-		if f.find(vip, nil) != nil {
+		if f.find(lvs.TCP, vip, nil) != nil {
 			t.Error("a part of the table must not count as all of it")
 		}
 
 		more = 0
 		failure = errors.New("closed")
-		if f.find(vip, nil) != nil {
+		if f.find(lvs.TCP, vip, nil) != nil {
 			t.Error("an error must not count as an empty table")
 		}
 	})
@@ -214,8 +214,8 @@ func TestFinderRests(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			f := finder{scan: func(func(lvs.Connection) bool) error { return sleep.For(t.Context(), scan) }}
 			began := time.Now()
-			f.find(netip.AddrPort{}, nil)
-			f.find(netip.AddrPort{}, nil)
+			f.find(lvs.TCP, netip.AddrPort{}, nil)
+			f.find(lvs.TCP, netip.AddrPort{}, nil)
 			if time.Since(began) != 2*scan+want {
 				t.Errorf("two scans of %v took %v", scan, time.Since(began))
 			}

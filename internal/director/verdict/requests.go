@@ -33,6 +33,7 @@ func stillFails(was *status.Problem, present []status.Problem) bool {
 		server := p.Values["address"]
 		return problem.IsRequestFailure(p.Code) &&
 			p.Values["service"] == was.Values["service"] &&
+			p.Values["protocol"] == was.Values["protocol"] &&
 			(before == "" || server == "" || before == server)
 	})
 }

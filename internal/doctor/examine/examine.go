@@ -79,6 +79,10 @@ func Director(ctx context.Context, r *Report, o Options) error {
 	if s.Config != nil {
 		examineFile(r, h, &s.Director, facts)
 	}
+	if s.Config != nil && o.Snapshot != nil {
+		suggestChecks(r, s.Config)
+	}
+
 	mayMove := o.Snapshot == nil || o.Moving
 	hasRoleToMove := r.Has(IPVS) || r.Has(Keepalived)
 	if s.IPVS && mayMove && hasRoleToMove {

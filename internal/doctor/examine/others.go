@@ -108,8 +108,8 @@ func (r *Report) AddRequests(checks []status.ClientCheck, demanded bool, name fu
 			}
 		}
 
-		english := "the request for " + c.URL + " through " + c.Service.String()
-		chinese := "经 " + c.Service.String() + " 访问 " + c.URL + " 的请求"
+		english := "the request for " + c.URL + " through " + c.Name()
+		chinese := "经 " + c.Name() + " 访问 " + c.URL + " 的请求"
 		switch {
 		case len(c.Failures) > 0:
 			continue

@@ -47,6 +47,8 @@ type Report struct {
 	Findings []status.Problem `json:"findings"` // one for each cause, the worst first
 	// Requests has the results of the requests that other machines have sent through the VIPs for this examination.
 	Requests []status.ClientCheck `json:"requests,omitempty"`
+	// Suggestions has a client_check for each virtual server that lacks one. It does not affect Level.
+	Suggestions []Suggestion `json:"suggestions,omitempty"`
 	// Moving lists what would stop working on a move from ip_vs and keepalived to Drover. It does not affect Level.
 	Moving      []status.Problem `json:"moving"`
 	NotExamined []Note           `json:"not_examined"`

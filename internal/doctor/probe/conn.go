@@ -11,12 +11,11 @@ import (
 
 	"github.com/gopacket/gopacket"
 	"github.com/gopacket/gopacket/layers"
-	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
 )
 
-// ErrLooped is returned by Conn.Handshake if the SYN has come back to this host.
-var ErrLooped = errors.New("the SYN came back")
+// ErrLooped is returned by Conn.Handshake and UDPConn.ReadFrom if our own packet has come back to this host.
+var ErrLooped = errors.New("the request came back")
 
 const (
 	window      = 0xffff
@@ -29,7 +28,7 @@ const (
 type Conn struct {
 	stream
 	from, to netip.AddrPort
-	socket   *os.File
+	socket   *portSocket
 	muted    int
 	deadline time.Time
 	repeatAt time.Time
@@ -44,19 +43,11 @@ func NewConn(link, mtu int, nextHop MAC, from netip.Addr, to netip.AddrPort) (*C
 	}
 
 	c := &Conn{from: netip.AddrPortFrom(from, PortOf(muted)), to: to, muted: muted, buffer: make([]byte, 2*window)}
-	fd, err := listenWith(etherTypeOf(from), portFilter(from, c.from.Port()))
+	c.socket, err = openPortSocket(link, nextHop, unix.IPPROTO_TCP, c.from)
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open a packet socket: %w", err), unix.Close(muted))
+		return nil, errors.Join(err, unix.Close(muted))
 	}
 
-	c.socket = os.NewFile(uintptr(fd), "packet socket")
-	peer := &unix.SockaddrLinklayer{
-		Ifindex:  link,
-		Protocol: networkOrder(etherTypeOf(from)),
-		Halen:    uint8(len(nextHop)),
-	}
-
-	copy(peer.Addr[:], nextHop[:])
 	c.first = rand.Uint32()
 	c.ourMSS = uint16(min(mtu, window) - ipHeaderLength(from) - 20)
 
@@ -65,8 +56,8 @@ func NewConn(link, mtu int, nextHop MAC, from netip.Addr, to netip.AddrPort) (*C
 		t.SrcPort = layers.TCPPort(c.from.Port())
 		t.DstPort = layers.TCPPort(to.Port())
 		t.Window = window
-		_ = t.SetNetworkLayerForChecksum(ip)                                   // fails only for a layer that is not IP
-		_ = unix.Sendto(fd, serialize(ip, t, gopacket.Payload(data)), 0, peer) // like any lost packet
+		_ = t.SetNetworkLayerForChecksum(ip)                        // fails only for a layer that is not IP
+		_ = c.socket.send(serialize(ip, t, gopacket.Payload(data))) // like any lost packet
 	}
 
 	return c, nil
@@ -82,34 +73,6 @@ func PortOf(fd int) uint16 {
 	}
 
 	return 0
-}
-
-func ipHeaderLength(a netip.Addr) int {
-	if a.Is4() {
-		return 20
-	}
-	return 40
-}
-
-// portFilter returns a program that keeps whole TCP packets from and to a port.
-func portFilter(family netip.Addr, port uint16) []bpf.Instruction {
-	protocolAt := uint32(9)
-	header := uint32(ipHeaderLength(family))
-
-	if family.Is6() {
-		protocolAt = 6
-	}
-
-	return []bpf.Instruction{
-		bpf.LoadAbsolute{Off: protocolAt, Size: 1},
-		bpf.JumpIf{Val: unix.IPPROTO_TCP, SkipFalse: 5},
-		bpf.LoadAbsolute{Off: header, Size: 2},
-		bpf.JumpIf{Val: uint32(port), SkipTrue: 2},
-		bpf.LoadAbsolute{Off: header + 2, Size: 2},
-		bpf.JumpIf{Val: uint32(port), SkipFalse: 1},
-		bpf.RetConstant{Val: 2 * window},
-		bpf.RetConstant{},
-	}
 }
 
 // Handshake opens the connection. Errors: ErrLooped, syscall.ECONNREFUSED, os.ErrDeadlineExceeded.

@@ -1,4 +1,4 @@
-// Package request sends a client's HTTP request to a VIP for a director, also from a machine that has the VIP itself.
+// Package request sends a client's request to a VIP for a director, also from a machine that has the VIP itself.
 // See docs/design/director.md#client-checks.
 package request
 
@@ -9,19 +9,31 @@ import (
 	"net/netip"
 	"syscall"
 
-	"golang.org/x/sys/unix"
-
 	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-// A Request asks a machine to fetch a page through a VIP.
+// A Request asks a machine to visit a service through its VIP.
 type Request struct {
 	checker.Visit
 	To       netip.AddrPort `json:"to"`
+	UDP      bool           `json:"udp,omitempty"`       // the service is of UDP, and not of TCP
 	ByRouter bool           `json:"by_router,omitempty"` // hand it to the machine's gateway, even if the VIP is a neighbour
-	// AtHome asks a real server to fetch the page from itself, if the director sends the request back to it.
+	// AtHome asks a real server to visit its own program, if the director sends the request back to it.
 	AtHome bool `json:"at_home,omitempty"`
+}
+
+// Compile checks the request, and must be called before Send.
+func (q *Request) Compile() error {
+	if err := q.Visit.Compile(); err != nil {
+		return err
+	}
+
+	if q.UDP && !q.Scheme().OverUDP() || !q.UDP && !q.Scheme().OverTCP() {
+		return errors.New("the URL does not fit the service's protocol")
+	}
+
+	return nil
 }
 
 // A Result says how far a request has got.
@@ -43,6 +55,15 @@ func NotSent(reason string) Result {
 func Send(ctx context.Context, q *Request) Result {
 	ctx, cancel := context.WithTimeout(ctx, q.Limit())
 	defer cancel()
+
+	if err := q.CheckRoots(); err != nil {
+		return NotSent(err.Error())
+	}
+
+	byKernel, byPackets := tcpByKernel, tcpByPackets
+	if q.UDP {
+		byKernel, byPackets = udpByKernel, udpByPackets
+	}
 
 	h, err := readHost(q.To.Addr())
 	if err != nil {
@@ -73,80 +94,8 @@ func Send(ctx context.Context, q *Request) Result {
 	return r
 }
 
-func byKernel(ctx context.Context, q *Request, source netip.Addr) (r Result) {
-	d := net.Dialer{Timeout: q.Timeout, KeepAlive: -1, Control: func(_, _ string, raw syscall.RawConn) (err error) {
-		var own unix.Sockaddr = &unix.SockaddrInet6{Addr: source.As16()}
-		if source.Is4() {
-			own = &unix.SockaddrInet4{Addr: source.As4()}
-		}
-
-		failed := raw.Control(func(fd uintptr) { // bind here, because a failed dial does not return its port
-			err = unix.Bind(int(fd), own)
-			r.From = netip.AddrPortFrom(source, probe.PortOf(int(fd)))
-		})
-
-		return errors.Join(failed, err)
-	}}
-
-	d.SetMultipathTCP(false)
-
-	conn, err := d.DialContext(ctx, "tcp", q.To.String())
-	if err != nil {
-		return unopened(r.From, err)
-	}
-	defer conn.Close()
-
-	r.Progress = q.Run(ctx, conn)
-	return r
-}
-
-func byPackets(ctx context.Context, q *Request, w way) Result {
-	link, err := net.InterfaceByIndex(w.link)
-	if err != nil {
-		return NotSent(err.Error())
-	}
-
-	var nextHop probe.MAC
-	if len(link.HardwareAddr) == len(nextHop) {
-		owners, err := resolve(ctx, probe.Query{
-			Link:   probe.Link{Index: w.link, MAC: probe.MAC(link.HardwareAddr)},
-			Sender: w.source,
-			Target: w.nextHop,
-		})
-		if err != nil {
-			return NotSent(err.Error())
-		}
-		if len(owners) == 0 {
-			return unopened(netip.AddrPortFrom(w.source, 0), syscall.EHOSTUNREACH)
-		}
-
-		nextHop = owners[0]
-	}
-
-	conn, err := probe.NewConn(w.link, link.MTU, nextHop, w.source, q.To)
-	if err != nil {
-		return NotSent(err.Error())
-	}
-	defer conn.Close()
-
-	from := conn.LocalAddr().(*net.TCPAddr).AddrPort()
-	if err := conn.Handshake(q.Timeout); err != nil {
-		return unopened(from, err)
-	}
-
-	return Result{Progress: q.Run(ctx, conn), From: from}
-}
-
-func resolve(ctx context.Context, q probe.Query) ([]probe.MAC, error) {
-	session, err := probe.Open(q.Target.Is4())
-	if err != nil {
-		return nil, err
-	}
-	defer session.Close()
-	return session.Resolve(ctx, []probe.Query{q})[q], nil
-}
-
-// unopened returns the result for a handshake that has failed. An error of this host means that nothing was sent.
+// unopened returns the result for a handshake that has failed, or a datagram that has got no reply.
+// An error of this host means that nothing was sent.
 func unopened(from netip.AddrPort, err error) Result {
 	r := Result{From: from}
 	timeout, _ := errors.AsType[net.Error](err)

@@ -97,28 +97,115 @@ func TestSend(t *testing.T) {
 }
 
 func TestHandler(t *testing.T) {
-	admit := func(to netip.AddrPort) error {
-		if to.Addr() != addr("192.0.2.100") {
+	admit := func(q *Request) error {
+		if q.To.Addr() != addr("192.0.2.100") {
 			return errors.New("no VIP")
 		}
 		return nil
 	}
 
-	handler := Handler(admit, func(context.Context, *Request) Result { return Result{Reason: "sent"} })
+	serve := handler(admit, func(context.Context, *Request) Result { return Result{Reason: "sent"} })
 	for body, want := range map[string]string{
-		`{"url":"http://a/","timeout_ns":1,"to":"192.0.2.100:80","later":1}`: "sent",
-		`{"url":"http://a/","timeout_ns":1,"to":"192.0.2.7:80"}`:             "no VIP",
-		`{"url":"http://a/\r\nX","timeout_ns":1,"to":"192.0.2.100:80"}`:      "expected a URL",
+		`{"url":"http://a/","timeout_ns":1,"to":"192.0.2.100:80","later":1}`:  "sent",
+		`{"url":"http://a/","timeout_ns":1,"to":"192.0.2.7:80"}`:              "no VIP",
+		`{"url":"http://a/\r\nX","timeout_ns":1,"to":"192.0.2.100:80"}`:       "expected a URL",
+		`{"url":"http://a/","timeout_ns":1,"to":"192.0.2.100:80","udp":true}`: "the URL does not fit",
+		`{"url":"udp://a:7","timeout_ns":1,"to":"192.0.2.100:7"}`:             "the URL does not fit",
+		`{"url":"dns://a","timeout_ns":1,"to":"192.0.2.100:53","udp":true}`:   "sent",
 		`{`: "unexpected EOF",
 	} {
 		for range mostAtOnce + 1 {
 			w := httptest.NewRecorder()
 			got := Result{}
-			handler(w, httptest.NewRequest(http.MethodPost, Path, strings.NewReader(body)))
+			serve(w, httptest.NewRequest(http.MethodPost, Path, strings.NewReader(body)))
 			must.NoError(t, json.Unmarshal(w.Body.Bytes(), &got))
 			if !strings.HasPrefix(got.Reason, want) {
 				t.Fatalf("%s: got %+v, want %q", body, got, want)
 			}
+		}
+	}
+}
+
+// TestSendUDP asks a neighbour that is both the router and the VIP's owner, before and after this host gets the VIP too.
+func TestSendUDP(t *testing.T) {
+	for _, site := range []struct{ own, router, vip, mask, all string }{
+		{"192.0.2.11", "192.0.2.254", "192.0.2.100", "/24", "0.0.0.0/0"},
+		{"2001:db8::11", "2001:db8::fe", "2001:db8::100", "/64", "::/0"},
+	} {
+		t.Run(site.vip, func(t *testing.T) {
+			links.Enter(t)
+			there := links.Other(t)
+			links.AddVethTo(t, "near", "far", there)
+			links.AddAddress(t, "near", site.own+site.mask)
+			links.AddRoute(t, site.all, site.router)
+			must.Run(t, "ip", "link", "set", "near", "address", "02:00:00:00:00:01")
+
+			const right, wrongSource, closed = 7, 8, 9
+			there(func() {
+				links.AddAddress(t, "far", site.router+site.mask)
+				links.AddAddress(t, "far", site.vip+site.mask)
+				must.Run(t, "ip", "neighbour", "replace", site.own, "dev", "far", "lladdr", "02:00:00:00:00:01")
+
+				listen := func(address string, port uint16) net.PacketConn {
+					socket := must.Get(net.ListenPacket("udp", netip.AddrPortFrom(addr(address), port).String()))
+					t.Cleanup(func() { socket.Close() })
+					return socket
+				}
+
+				socket := listen(site.vip, right)
+				go echo(socket, socket)
+				go echo(listen(site.vip, wrongSource), listen(site.router, wrongSource))
+			})
+
+			expect := func(port uint16, byRouter bool, want checker.Progress) {
+				t.Helper()
+
+				q := &Request{
+					Visit: checker.Visit{URL: "udp://a:7", Timeout: 30 * time.Second, Datagram: &checker.UDP{Payload: []byte("hi")}},
+					To:    netip.AddrPortFrom(addr(site.vip), port), UDP: true, ByRouter: byRouter,
+				}
+				if r := Send(t.Context(), q); r.Progress != want || r.From.Addr() != addr(site.own) || r.From.Port() == 0 {
+					t.Errorf("%+v: got %+v, want %+v", q, r, want)
+				}
+			}
+
+			expect(closed, false, checker.Progress{Stage: checker.SYNRefused})
+			for range 2 {
+				for _, byRouter := range []bool{false, true} {
+					expect(right, byRouter, checker.Progress{Stage: checker.Passed, Bytes: 2})
+					expect(wrongSource, byRouter, checker.Progress{Stage: checker.WrongSource, Bytes: 2, ReplyFrom: addr(site.router)})
+				}
+
+				must.Run(t, "ip", "address", "replace", site.vip, "dev", "lo")
+			}
+		})
+	}
+}
+
+// echo sends each datagram that arrives at one socket back from another.
+func echo(in, out net.PacketConn) {
+	buffer := make([]byte, 100)
+	for {
+		n, client, err := in.ReadFrom(buffer)
+		if err != nil {
+			return
+		}
+		_, _ = out.WriteTo(buffer[:n], client)
+	}
+}
+
+func TestOldSendersGetOnlyWhatTheyKnow(t *testing.T) {
+	for _, row := range []struct {
+		checker.Visit
+		want string
+	}{
+		{checker.Visit{URL: "http://a/"}, Path},
+		{checker.Visit{URL: "https://a/"}, Path},
+		{checker.Visit{URL: "https://a/", Verify: true}, Path2},
+		{checker.Visit{URL: "mysql://a"}, Path2},
+	} {
+		if got := (&Request{Visit: row.Visit}).Path(); got != row.want {
+			t.Errorf("%+v goes to %s, want %s", row.Visit, got, row.want)
 		}
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"net/http"
-	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -16,15 +15,31 @@ const (
 	// Path is where a director posts a Request, at an agent or another director. It includes the protocol version. Both
 	// sides ignore fields that they don't know.
 	Path = "/v1/request"
+	// Path2 is for the requests that a sender of version 1 would get wrong. That sender would accept any certificate.
+	Path2 = "/v2/request"
 	// MaxSize bounds a Request and a Result, in bytes.
 	MaxSize = 16 << 10
 	// mostAtOnce bounds the requests that one machine has under way.
 	mostAtOnce = 64
 )
 
-// Handler returns the handler for Path. It calls send only for an address that admit returns no error for, so that
-// nobody can use the machine to reach other addresses.
-func Handler(admit func(netip.AddrPort) error, send func(context.Context, *Request) Result) http.HandlerFunc {
+// Path returns the oldest path that can take the request, so that a site keeps its checks during an upgrade.
+func (q *Request) Path() string {
+	if q.Scheme().IsHTTP() && !q.Verify {
+		return Path
+	}
+	return Path2
+}
+
+// Serve has mux take requests. This machine sends only the requests that admit returns no error for, so that nobody can
+// use the machine to reach other addresses.
+func Serve(mux *http.ServeMux, admit func(*Request) error) {
+	h := handler(admit, Send)
+	mux.Handle("POST "+Path, h)
+	mux.Handle("POST "+Path2, h)
+}
+
+func handler(admit func(*Request) error, send func(context.Context, *Request) Result) http.HandlerFunc {
 	var running atomic.Int32
 	return func(w http.ResponseWriter, r *http.Request) {
 		var q Request
@@ -33,7 +48,7 @@ func Handler(admit func(netip.AddrPort) error, send func(context.Context, *Reque
 			err = q.Compile()
 		}
 		if err == nil {
-			err = admit(q.To)
+			err = admit(&q)
 		}
 		defer running.Add(-1)
 

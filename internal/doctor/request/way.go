@@ -1,14 +1,17 @@
 package request
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
 )
 
@@ -72,6 +75,43 @@ func (h *host) wayTo(vip netip.Addr, byRouter bool) (way, error) {
 	}
 
 	return way{}, errors.New("it has no address of its own on the way to the VIP")
+}
+
+var errNoNextHop = errors.New("the next hop does not answer")
+
+// unresolved returns the result for an error of resolve.
+func (w way) unresolved(err error) Result {
+	if errors.Is(err, errNoNextHop) {
+		return unopened(netip.AddrPortFrom(w.source, 0), unix.EHOSTUNREACH)
+	}
+	return NotSent(err.Error())
+}
+
+// resolve returns the way's link, and the hardware address of its next hop.
+func (w way) resolve(ctx context.Context) (*net.Interface, probe.MAC, error) {
+	var none probe.MAC
+	link, err := net.InterfaceByIndex(w.link)
+	if err != nil || len(link.HardwareAddr) != len(none) { // a tunnel has no hardware addresses
+		return link, none, err
+	}
+
+	session, err := probe.Open(w.nextHop.Is4())
+	if err != nil {
+		return nil, none, err
+	}
+	defer session.Close()
+
+	q := probe.Query{
+		Link:   probe.Link{Index: w.link, MAC: probe.MAC(link.HardwareAddr)},
+		Sender: w.source,
+		Target: w.nextHop,
+	}
+	owners := session.Resolve(ctx, []probe.Query{q})[q]
+	if len(owners) == 0 {
+		return nil, none, errNoNextHop
+	}
+
+	return link, owners[0], nil
 }
 
 // routeTo returns the most specific route to a VIP, apart from routes that lead to this host's own copy of the VIP.

@@ -115,6 +115,14 @@ type noAnswerError time.Duration
 func (e noAnswerError) Error() string        { return "no answer in " + short(time.Duration(e)) }
 func (e noAnswerError) Is(target error) bool { return target == os.ErrDeadlineExceeded }
 
+// A refusalError is a reply in which the server turns a request down. code is the protocol's own number for the reply.
+type refusalError struct {
+	code int
+	text string
+}
+
+func (e refusalError) Error() string { return e.text }
+
 // reason returns an error's text for a check's result, in at most 200 characters. For a failed socket call it returns
 // only the errno's text, because the operator knows the addresses.
 func reason(err error) string {

@@ -2,8 +2,10 @@ package checker
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"strings"
 
@@ -24,11 +26,6 @@ var dnsTypes = map[string]dnsmessage.Type{
 type dnsProber struct{ check *Check }
 
 func (a *dnsProber) probe(ctx context.Context) (int, bool, error) {
-	question, id, err := a.question()
-	if err != nil {
-		return 0, false, err
-	}
-
 	conn, err := a.check.dial(ctx, "udp")
 	if err != nil {
 		return 0, false, err
@@ -37,15 +34,25 @@ func (a *dnsProber) probe(ctx context.Context) (int, bool, error) {
 	stream, release := a.check.converse(ctx, conn)
 	defer release()
 
-	if _, err := stream.Write(question); err != nil {
-		return 0, false, err
+	return 0, false, a.check.DNS.query(stream)
+}
+
+// query sends the question, and waits for its response. Each read and write of messages is one whole message.
+func (d *DNS) query(messages io.ReadWriter) error {
+	question, id, err := d.question()
+	if err != nil {
+		return err
 	}
 
-	answer := make([]byte, 65535)
+	if _, err := messages.Write(question); err != nil {
+		return err
+	}
+
+	answer := make([]byte, maxDatagram)
 	for {
-		n, err := stream.Read(answer)
+		n, err := messages.Read(answer)
 		if err != nil {
-			return 0, false, err
+			return err
 		}
 
 		var p dnsmessage.Parser
@@ -54,15 +61,15 @@ func (a *dnsProber) probe(ctx context.Context) (int, bool, error) {
 			continue // not the response to our query
 		}
 		if header.RCode != dnsmessage.RCodeSuccess {
-			return 0, false, fmt.Errorf("the answer is %s", strings.TrimPrefix(header.RCode.String(), "RCode"))
+			return refusalError{int(header.RCode), "the answer is " + strings.TrimPrefix(header.RCode.String(), "RCode")}
 		}
 
-		return 0, false, nil
+		return nil
 	}
 }
 
-func (a *dnsProber) question() ([]byte, uint16, error) {
-	name := a.check.DNS.Name
+func (d *DNS) question() ([]byte, uint16, error) {
+	name := d.Name
 	if !strings.HasSuffix(name, ".") {
 		name += "."
 	}
@@ -72,9 +79,9 @@ func (a *dnsProber) question() ([]byte, uint16, error) {
 		return nil, 0, fmt.Errorf("%s: %w", name, err)
 	}
 
-	kind, ok := dnsTypes[a.check.DNS.Type]
+	kind, ok := dnsTypes[d.Type]
 	if !ok {
-		return nil, 0, errors.New("no such type: " + a.check.DNS.Type)
+		return nil, 0, errors.New("no such type: " + d.Type)
 	}
 
 	id := uint16(rand.N(1 << 16))
@@ -85,4 +92,24 @@ func (a *dnsProber) question() ([]byte, uint16, error) {
 
 	text, err := m.Pack()
 	return text, id, err
+}
+
+// A dnsStream carries whole messages over TCP, each after its length (RFC 1035, Section 4.2.2).
+type dnsStream struct{ stream io.ReadWriter }
+
+// Read needs room for maxDatagram bytes.
+func (s dnsStream) Read(message []byte) (int, error) {
+	var length uint16
+	if err := binary.Read(s.stream, binary.BigEndian, &length); err != nil {
+		return 0, err
+	}
+	return io.ReadFull(s.stream, message[:length])
+}
+
+func (s dnsStream) Write(message []byte) (int, error) {
+	length := binary.BigEndian.AppendUint16(nil, uint16(len(message)))
+	if _, err := s.stream.Write(append(length, message...)); err != nil {
+		return 0, err
+	}
+	return len(message), nil
 }

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"strings"
 )
 
@@ -18,6 +17,13 @@ const (
 	mysqlVersion      = 10                                                // protocol version, the first byte of a greeting
 	mysqlQuit         = 0x01
 	maxMySQLPacket    = 64 << 10 // bytes; packets of the connection phase are short
+)
+
+// The first bytes of the server's answers to a login.
+const (
+	mysqlOK     = 0x00
+	mysqlSwitch = 0xfe // to another authentication plugin
+	mysqlError  = 0xff
 )
 
 // mysqlProbeUser is the user name that a check without a login sends. The account need not exist.
@@ -34,23 +40,7 @@ func greetMySQL(ctx context.Context, c *Check) error {
 	defer release()
 
 	r := limitReader(stream)
-	first, err := r.Peek(5)
-	if err != nil {
-		return c.explain(err)
-	}
-
-	refused := first[4] == 0xff
-	if !refused && first[4] != mysqlVersion {
-		return errors.New("the answer is not MySQL")
-	}
-
-	_, greeting, err := readMySQL(r)
-	if refused {
-		text := greeting[min(len(greeting), 3):min(len(greeting), 512)]
-		return fmt.Errorf("the server refuses: %s",
-			strings.TrimFunc(string(text), func(r rune) bool { return r < ' ' }))
-	}
-	if err != nil {
+	if err := readGreeting(r); err != nil {
 		return c.explain(err)
 	}
 
@@ -58,31 +48,59 @@ func greetMySQL(ctx context.Context, c *Check) error {
 	return nil
 }
 
+// readGreeting reads the server's first packet, which is a greeting or a refusal.
+func readGreeting(r *bufio.Reader) error {
+	first, err := r.Peek(5)
+	if err != nil {
+		return err
+	}
+
+	refused := first[4] == mysqlError
+	if !refused && first[4] != mysqlVersion {
+		return errors.New("the answer is not MySQL")
+	}
+
+	_, greeting, err := readMySQL(r)
+	if refused {
+		text := string(greeting[min(len(greeting), 3):min(len(greeting), 512)])
+		text = strings.TrimFunc(text, func(r rune) bool { return r < ' ' })
+		return refusalError{errorNumber(greeting), "the server refuses: " + text}
+	}
+
+	return err
+}
+
+// errorNumber returns the number in an error packet, or 0 if the packet is too short.
+func errorNumber(packet []byte) int {
+	if len(packet) < 3 {
+		return 0
+	}
+	return int(binary.LittleEndian.Uint16(packet[1:]))
+}
+
 // finishHandshake attempts a login, so that the connection ends cleanly. MySQL and MariaDB count a disconnect after the
 // greeting as a handshake error, and block the host after max_connect_errors of them (100). A refused login doesn't
 // count. They treat an unknown user like a known one, so they may ask for any authentication plugin.
-func finishHandshake(stream net.Conn, r *bufio.Reader) {
-	login := binary.LittleEndian.AppendUint32(nil, mysqlCapabilities)
-	login = binary.LittleEndian.AppendUint32(login, maxMySQLPacket)
-	login = append(append(login, mysqlCharset), make([]byte, 23)...)
-	login = append(login, mysqlProbeUser+"\x00\x00mysql_native_password\x00"...) // no password
-	if writeMySQL(stream, 1, login) != nil {
-		return // the greeting has arrived, so the check has passed
+//
+// It returns the number of the error with which the server has refused the login, or 0.
+func finishHandshake(stream io.Writer, r *bufio.Reader) (refusal int) {
+	if writeLogin(stream) != nil {
+		return 0 // the greeting has arrived, so the check has passed
 	}
 
 	for range 4 { // no authentication plugin has more steps
 		number, answer, err := readMySQL(r)
 		if err != nil {
-			return
+			return 0
 		}
 
 		switch answer[0] {
-		case 0xff: // refused, as expected
-			return
-		case 0x00: // the server accepts any user
+		case mysqlError: // refused, as expected
+			return errorNumber(answer)
+		case mysqlOK: // the account exists, or the server accepts any user
 			_ = writeMySQL(stream, 0, []byte{mysqlQuit})
-			return
-		case 0xfe:
+			return 0
+		case mysqlSwitch:
 			plugin, _, _ := strings.Cut(string(answer[1:]), "\x00")
 			err = writeMySQL(stream, number+1, dummyCredentials[plugin])
 		default:
@@ -90,9 +108,20 @@ func finishHandshake(stream net.Conn, r *bufio.Reader) {
 		}
 
 		if err != nil {
-			return
+			return 0
 		}
 	}
+
+	return 0
+}
+
+// writeLogin logs in as mysqlProbeUser, without a password. It needs nothing from the greeting.
+func writeLogin(stream io.Writer) error {
+	login := binary.LittleEndian.AppendUint32(nil, mysqlCapabilities)
+	login = binary.LittleEndian.AppendUint32(login, maxMySQLPacket)
+	login = append(append(login, mysqlCharset), make([]byte, 23)...)
+	login = append(login, mysqlProbeUser+"\x00\x00mysql_native_password\x00"...)
+	return writeMySQL(stream, 1, login)
 }
 
 // dummyCredentials maps a MySQL authentication plugin to a login response that the server counts as

@@ -2,14 +2,18 @@ package checker
 
 import (
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
+
+	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/need"
@@ -127,4 +131,67 @@ func TestGreetingsDoNotBlock(t *testing.T) {
 	if got := probeOnce(t, check); got != "ok" {
 		t.Errorf("a client from there: %s", got)
 	}
+}
+
+// TestVisitsDoNotBlock checks that client_check causes no handshake error, even if it gets no greeting.
+func TestVisitsDoNotBlock(t *testing.T) {
+	t.Parallel()
+
+	server := startMariaDB(t, withHosts(t, "127.0.0.9 web.example.com\n"), "--max-connect-errors=3", "--performance-schema=ON")
+	awaitResult(t, Check{
+		Kind: KindDialog, Dialog: &Dialog{Protocol: "mysql"}, Timing: Timing{Timeout: 20 * time.Second},
+		Endpoint: Endpoint{Addr: server.addr},
+	}, "ok")
+
+	// visits runs more visits at once than the server would forgive.
+	visits := func(when string, timeout time.Duration, wrap func(net.Conn) net.Conn, want Progress) {
+		var group sync.WaitGroup
+		for range 5 {
+			group.Go(func() {
+				dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(127, 0, 0, 9)}}
+				conn := must.Get(dialer.Dial("tcp", server.addr.String()))
+				defer conn.Close()
+
+				got := (&Visit{URL: "mysql://db", Timeout: timeout}).Run(t.Context(), wrap(conn))
+				got.Bytes = 0
+				if got != want {
+					t.Errorf("%s: got %+v, want %+v", when, got, want)
+				}
+			})
+		}
+
+		group.Wait()
+	}
+	plain := func(c net.Conn) net.Conn { return c }
+
+	visits("without an account for the host", time.Minute, plain, Progress{Stage: WrongStatus, Status: MySQLHostNotAllowed})
+
+	server.sql(t, "CREATE USER shop@'%' IDENTIFIED BY 's3cret'; FLUSH HOSTS")
+	visits("a healthy server", time.Minute, plain, Progress{Stage: Passed})
+	visits("the greeting is lost", time.Minute, func(c net.Conn) net.Conn { return deafConn{c} }, Progress{Stage: Stalled})
+
+	// With this plugin, a login takes a second step, for which a check that has left is too late.
+	server.sql(t, "INSTALL SONAME 'auth_ed25519'; CREATE USER drover_check IDENTIFIED VIA ed25519 USING PASSWORD('x')")
+	pidFile := must.Get(os.ReadFile(filepath.Join(filepath.Dir(server.socket), "pid")))
+	process := must.Get(os.FindProcess(must.Get(strconv.Atoi(strings.TrimSpace(string(pidFile))))))
+	must.NoError(t, process.Signal(unix.SIGSTOP))
+	must.Eventually(t, "the server stops", func() bool {
+		return strings.Contains(string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/status", process.Pid)))), "(stopped)")
+	})
+	visits("the server hangs", leastMySQLTimeout, plain, Progress{Stage: Stalled})
+	must.NoError(t, process.Signal(unix.SIGCONT))
+
+	visits("it has recovered", time.Minute, plain, Progress{Stage: Passed})
+	errors := server.sql(t, "SELECT ip, sum_connect_errors, count_handshake_errors FROM performance_schema.host_cache")
+	if want := "127.0.0.9\t0\t0\n"; errors != want {
+		t.Errorf("the server has counted %q, want %q", errors, want)
+	}
+}
+
+// A deafConn loses what the server sends.
+type deafConn struct{ net.Conn }
+
+func (c deafConn) Read(b []byte) (int, error) {
+	_, _ = c.Conn.Read(b)
+	return 0, os.ErrDeadlineExceeded
 }

@@ -20,25 +20,29 @@ func (a *smtpProber) probe(ctx context.Context) (int, bool, error) {
 	stream, release := a.check.converse(ctx, conn)
 	defer release()
 
-	name := a.check.SMTP.Name()
+	return 0, false, a.check.explain(a.check.SMTP.greet(stream))
+}
+
+// greet reads the server's greeting, and says HELO and QUIT.
+func (s *SMTP) greet(stream io.ReadWriter) error {
 	text := textproto.NewReader(limitReader(stream))
-	for _, step := range []struct{ command, name string }{{"", "greeting"}, {"HELO " + name, "HELO"}, {"QUIT", "QUIT"}} {
+	for _, step := range []struct{ command, name string }{{"", "greeting"}, {"HELO " + s.Name(), "HELO"}, {"QUIT", "QUIT"}} {
 		if step.command != "" {
 			if _, err := io.WriteString(stream, step.command+"\r\n"); err != nil {
-				return 0, false, err
+				return err
 			}
 		}
 
 		code, answer, err := text.ReadResponse(2)
 		if code != 0 && err != nil {
-			return 0, false, fmt.Errorf("%s: the answer is %d %s", step.name, code, answer)
+			return refusalError{code, fmt.Sprintf("%s: the answer is %d %s", step.name, code, answer)}
 		}
 		if err != nil {
-			return 0, false, a.check.explain(err)
+			return err
 		}
 	}
 
-	return 0, false, nil
+	return nil
 }
 
 // Name returns the name to send in HELO: helo_name, or else the host name.

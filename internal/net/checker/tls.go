@@ -62,6 +62,18 @@ func LoadTLS(key, certificate, ca, password string) (*TLS, error) {
 	return t, nil
 }
 
+// Authorities returns the certificates of the CA's file, in PEM. It leaves out all else, such as a private key.
+func (t *TLS) Authorities() string {
+	var certificates []byte
+	for block, rest := pem.Decode(t.CA); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type == "CERTIFICATE" {
+			certificates = append(certificates, pem.EncodeToMemory(block)...)
+		}
+	}
+
+	return string(certificates)
+}
+
 func decrypt(text []byte, password string) ([]byte, error) {
 	block, _ := pem.Decode(text)
 	if block == nil {

@@ -5,24 +5,20 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 )
 
-// randomPayload is how many random bytes are sent if no payload is configured.
-const randomPayload = 32
+const (
+	randomPayload = 32    // random bytes that are sent if no payload is configured
+	maxDatagram   = 65535 // bytes
+)
 
 // udpProber runs UDP_CHECK. It fails on an ICMP error, and with require_reply also if no reply arrives. Without
 // require_reply, a silent server passes after the whole timeout.
 type udpProber struct{ check *Check }
 
 func (a *udpProber) probe(ctx context.Context) (int, bool, error) {
-	u := a.check.UDP
-	payload := u.Payload
-	if len(payload) == 0 {
-		payload = make([]byte, randomPayload)
-		_, _ = rand.Read(payload) // it never fails
-	}
-
 	conn, err := a.check.dial(ctx, "udp")
 	if err != nil {
 		return 0, false, err
@@ -31,27 +27,40 @@ func (a *udpProber) probe(ctx context.Context) (int, bool, error) {
 	stream, release := a.check.converse(ctx, conn)
 	defer release()
 
-	if _, err := stream.Write(payload); err != nil {
-		return 0, false, err
-	}
-
-	answer := make([]byte, 65535)
-	n, err := stream.Read(answer)
-	if errors.Is(err, os.ErrDeadlineExceeded) && !u.Require {
+	reply, err := a.check.UDP.exchange(stream)
+	if errors.Is(err, os.ErrDeadlineExceeded) && !a.check.UDP.Require {
 		return 0, false, nil
 	}
 	if err != nil {
 		return 0, false, err
 	}
-	if len(u.Reply) == 0 { // keepalived checks the length only together with the data
-		return 0, false, nil
+
+	return 0, false, a.check.UDP.verify(reply)
+}
+
+// exchange sends the payload, and returns the first reply.
+func (u *UDP) exchange(datagrams io.ReadWriter) ([]byte, error) {
+	payload := u.Payload
+	if len(payload) == 0 {
+		payload = make([]byte, randomPayload)
+		_, _ = rand.Read(payload) // it never fails
 	}
 
-	return 0, false, u.verify(answer[:n])
+	if _, err := datagrams.Write(payload); err != nil {
+		return nil, err
+	}
+
+	reply := make([]byte, maxDatagram)
+	n, err := datagrams.Read(reply)
+	return reply[:n], err
 }
 
 // verify returns an error if the reply's length or content is not as configured.
 func (u *UDP) verify(answer []byte) error {
+	if len(u.Reply) == 0 { // keepalived checks the length only together with the data
+		return nil
+	}
+
 	if n := len(answer); n < u.MinReply || n > u.MaxReply {
 		return fmt.Errorf("the answer has %d bytes, expected %d to %d", n, u.MinReply, u.MaxReply)
 	}

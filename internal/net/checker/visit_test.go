@@ -58,7 +58,7 @@ func TestVisit(t *testing.T) {
 
 			v := Visit{URL: "http://shop:81/a?b", Regex: &Regex{Pattern: "hello"}, Timeout: time.Second}
 			must.NoError(t, v.Compile())
-			if got, want := v.Run(t.Context(), openEnded{client}), (Progress{row.want, row.status, int64(len(row.response))}); got != want {
+			if got, want := v.Run(t.Context(), openEnded{client}), (Progress{Stage: row.want, Status: row.status, Bytes: int64(len(row.response))}); got != want {
 				t.Errorf("%s: got %+v, want %+v", name, got, want)
 			}
 		})
@@ -111,7 +111,7 @@ func TestVisitSettings(t *testing.T) {
 	}
 
 	for _, s := range Stages {
-		if want := strings.Contains("passed status text garbled", string(s)); s.Responded() != want {
+		if want := strings.Contains("passed status text garbled certificate source", string(s)); s.Responded() != want {
 			t.Errorf("%s: want Responded to be %v", s, want)
 		}
 	}

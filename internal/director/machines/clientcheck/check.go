@@ -12,7 +12,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor/request"
-	"github.com/drover-lvs/drover/internal/net/checker"
 	"github.com/drover-lvs/drover/internal/text/redact"
 )
 
@@ -45,20 +44,26 @@ type Check struct {
 	tally   *tally
 	began   time.Time // of the last round
 
+	searched time.Time           // when a round has last searched for the servers that the others have missed
+	reached  map[netip.Addr]bool // the servers that have got a request since then
+
 	mu     sync.Mutex // protects status
 	status status.ClientCheck
 }
 
 // New returns the check for a compiled request. delay is the time between its rounds.
-func New(visit checker.Visit, to netip.AddrPort, delay time.Duration) *Check {
+func New(q request.Request, delay time.Duration) *Check {
 	return &Check{
-		request: request.Request{Visit: visit, To: to},
-		delay:   delay,
-		tally:   newTally(),
+		request:  q,
+		delay:    delay,
+		tally:    newTally(),
+		searched: time.Now(),
+		reached:  map[netip.Addr]bool{},
 		status: status.ClientCheck{
-			Service: to,
-			URL:     redact.URL(visit.URL),
-			Timeout: visit.Timeout.Seconds(),
+			Service: q.To,
+			UDP:     q.UDP,
+			URL:     redact.URL(q.URL),
+			Timeout: q.Timeout.Seconds(),
 			Ways:    []status.RequestWay{},
 		},
 	}
@@ -99,7 +104,8 @@ func (c *Check) Learn(other *status.ClientCheck) {
 	}
 }
 
-// Round sends requests until up to three servers have answered one, and repeats the requests that fail.
+// Round sends requests until up to three servers have answered one, and repeats the requests that fail. Now and
+// then it goes on, to reach the other servers.
 func (c *Check) Round(ctx context.Context, s *Site) {
 	r := &round{Check: c, Site: s, settled: map[netip.Addr]bool{}}
 	c.tally.keep(s, c.began.Add(c.delay-max(forgetAfter, 3*c.delay))) // a slow round must not outlast its own failures
@@ -111,6 +117,8 @@ func (c *Check) Round(ctx context.Context, s *Site) {
 	})
 
 	untried := r.run(ctx)
+	r.search(ctx)
+
 	if !r.counted || !s.Brief { // last, so that their timeouts delay no finding
 		r.tryRouters(ctx, untried)
 	}

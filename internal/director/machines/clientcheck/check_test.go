@@ -275,3 +275,50 @@ func TestLateRoundKeepsItsFailures(t *testing.T) {
 		}
 	})
 }
+
+// TestEachServerGetsItsTurn has the scheduler send only every twentieth request to the last of four servers.
+func TestEachServerGetsItsTurn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newModel(t, 9)
+		m.Servers = append(m.Servers, server(4))
+
+		// Other clients take that server's turns, unless the requests come in quick succession.
+		var last time.Time
+		inARow, visits := 0, 0
+		m.choose = func() int {
+			inARow++
+			if time.Since(last) > time.Second {
+				inARow = 1
+			}
+
+			last = time.Now()
+			if inARow != 20 {
+				return inARow%3 + 1
+			}
+
+			visits++
+			return 4
+		}
+
+		const minutes = 3
+		m.rounds(6*minutes + 1)
+		if most := minutes*(6*goal+20) + 2*goal; visits != minutes || m.sent > most {
+			t.Errorf("%d of %d requests reached that server, want %d of at most %d", visits, m.sent, minutes, most)
+		}
+	})
+}
+
+func TestRepliesFromAnotherAddress(t *testing.T) {
+	for mode, want := range map[string]string{"dr": "m9 2 source;m9 routed 2 source;", "": ""} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newModel(t, 9)
+			m.Mode = mode
+			m.fault = when(checker.WrongSource, toSecond)
+			m.rounds(3)
+
+			if got := m.failures(); got != want {
+				t.Errorf("mode %q: got %q, want %q", mode, got, want)
+			}
+		})
+	}
+}

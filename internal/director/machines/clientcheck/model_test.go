@@ -45,7 +45,10 @@ type model struct {
 
 func newModel(t *testing.T, senders ...int) *model {
 	m := &model{t: t, table: map[netip.AddrPort]netip.Addr{}, fault: func(trip) checker.Stage { return "" }}
-	m.Check = New(checker.Visit{URL: "http://a/", Timeout: checker.VisitTimeout}, netip.MustParseAddrPort("192.0.2.100:80"), delay)
+	m.Check = New(request.Request{
+		Visit: checker.Visit{URL: "http://a/", Timeout: checker.VisitTimeout},
+		To:    netip.MustParseAddrPort("192.0.2.100:80"),
+	}, delay)
 	m.Servers = []netip.Addr{server(1), server(2), server(3)}
 
 	m.Find = func(_ netip.AddrPort, clients []netip.AddrPort) map[netip.AddrPort]netip.Addr {

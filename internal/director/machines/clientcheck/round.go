@@ -17,6 +17,8 @@ const (
 	mostSenders  = 3  // that send in one round
 	mostAsked    = 10 // senders that one round tries
 	mostRequests = 15 // on one way; a random choice misses one server of three that often in 1 of 400 rounds
+	mostSearched = 60 // requests of one search
+	searchEvery  = time.Minute
 	longestRest  = time.Minute
 	forgetAfter  = 2 * time.Minute // a failure whose server gets no more requests
 )
@@ -61,6 +63,39 @@ func (r *round) run(ctx context.Context) (untried []*Sender) {
 	}
 
 	return untried
+}
+
+// search sends more requests, until each server has got one since the last search. The scheduler chooses the servers, and
+// may well choose the same three in each round: because of their weights, or because other clients take the turns between.
+func (r *round) search(ctx context.Context) {
+	if time.Since(r.searched) < searchEvery {
+		return
+	}
+
+	r.searched = time.Now()
+	defer clear(r.reached)
+
+	at := slices.IndexFunc(r.Senders, func(m Sender) bool { return r.tally.hasWorked(m.Name) })
+	if at < 0 || r.Sticky {
+		return
+	}
+
+	m := &r.Senders[at]
+	byRouter := r.tally.way(way{m.Name, true}).Worked
+	missed := func(server netip.Addr) bool { return !r.reached[server] }
+
+	for total := 0; total < mostSearched && r.blind == 0 && slices.ContainsFunc(r.Servers, missed); total += goal {
+		outcomes := r.batch(ctx, m, byRouter, goal)
+		for i := range outcomes {
+			r.take(&outcomes[i])
+		}
+
+		// A failure may cost a timeout. The next round repeats it, and must not come late.
+		failed := func(o outcome) bool { return o.Stage != checker.Passed && o.Stage != checker.Looped }
+		if len(outcomes) == 0 || slices.ContainsFunc(outcomes, failed) || time.Since(r.searched) > r.delay/2 {
+			return
+		}
+	}
 }
 
 // tryRouters tries routers that have never worked. It stops at the first that fails, because that may cost a timeout,
@@ -194,6 +229,7 @@ func (r *round) repeats(w way, began time.Time) (n int, due time.Time) {
 func (r *round) take(o *outcome) bool {
 	counts := r.tally.note(o)
 	r.counted = r.counted || counts
+	r.reached[o.server] = true
 
 	switch {
 	case !o.Stage.Responded():
@@ -232,6 +268,12 @@ func (r *round) batch(ctx context.Context, m *Sender, byRouter bool, n int) []ou
 	for i := range outcomes {
 		o := &outcomes[i]
 		o.server = servers[o.From]
+
+		// A server behind NAT replies straight to a neighbour, but its replies to clients pass the director.
+		if o.Stage == checker.WrongSource && r.Mode == "" {
+			o.Progress = checker.Progress{Stage: checker.NoSYNACK}
+			o.AtHome = false
+		}
 
 		unseen := servers != nil && !r.Shared && !o.server.IsValid()
 		if unseen && (o.Stage == checker.Looped || o.AtHome) { // the router takes the sender for the director
