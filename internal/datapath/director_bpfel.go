@@ -845,31 +845,32 @@ type directorSample struct {
 	Began      uint32
 	Forwarding uint8
 	Left       uint8
-	Pad        [2]uint8
+	Protocol   uint8
+	Pad        uint8
 	Sides      [2]struct {
-		_          structs.HostLayout
-		First      uint32
-		Bytes      uint32
-		FirstAck   uint32
-		Acked      uint32
-		Repeated   uint32
-		SentAt     uint32
-		AckedAt    uint32
-		LastAt     uint32
-		Opening    [4]uint8
-		Status     [4]uint8
-		RepeatSize uint16
-		Repeats    uint8
-		Packets    uint8
-		Syns       uint8
-		Flags      uint8
-		SynHeader  uint8
-		Acking     uint8
-		Gap        uint8
-		Greeted    uint8
-		Resent     uint8
-		Gaps       uint8
-		Waited     uint32
+		_           structs.HostLayout
+		First       uint32
+		Bytes       uint32
+		FirstAck    uint32
+		Acked       uint32
+		Repeated    uint32
+		SentAt      uint32
+		AckedAt     uint32
+		LastAt      uint32
+		FirstFlight uint32
+		Opening     [12]uint8
+		RepeatSize  uint16
+		Repeats     uint8
+		Packets     uint8
+		Syns        uint8
+		Flags       uint8
+		SynHeader   uint8
+		Acking      uint8
+		Gap         uint8
+		Greeted     uint8
+		Resent      uint8
+		Gaps        uint8
+		Waited      uint32
 	}
 }
 

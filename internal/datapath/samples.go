@@ -9,7 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-// Samples returns the sampled TCP connections, oldest first.
+// Samples returns the sampled connections, oldest first.
 func (t *Table) Samples() ([]lvs.Sample, error) {
 	rows, err := mapArray[directorSample](t.maps.Samples)
 	if err != nil {
@@ -51,27 +51,27 @@ func (n *eventDecoder) sample(row *directorSample) lvs.Sample {
 		}
 
 		sides[i] = lvs.Side{
-			Packets:    int(s.Packets),
-			SYNs:       int(s.Syns),
-			BareSYN:    s.Syns > 0 && s.SynHeader < usualSYN,
-			ACK:        s.Flags&ack != 0,
-			FIN:        s.Flags&fin != 0,
-			RST:        s.Flags&rst != 0,
-			Bytes:      s.Bytes,
-			Opening:    strings.TrimRight(string(s.Opening[:]), "\x00"),
-			Status:     strings.TrimRight(string(s.Status[1:]), "\x00"),
-			Repeats:    int(s.Repeats),
-			RepeatSize: int(s.RepeatSize),
-			Resent:     int(s.Resent),
-			Acked:      s.Acked,
-			Gap:        s.Gap != 0,
-			Gaps:       int(s.Gaps),
-			Greeted:    s.Greeted != 0,
-			Waited:     time.Duration(s.Waited) * time.Millisecond,
-			LastAt:     n.time(s.LastAt),
+			Packets:     int(s.Packets),
+			SYNs:        int(s.Syns),
+			BareSYN:     s.Syns > 0 && s.SynHeader < usualSYN,
+			ACK:         s.Flags&ack != 0,
+			FIN:         s.Flags&fin != 0,
+			RST:         s.Flags&rst != 0,
+			Bytes:       s.Bytes,
+			Opening:     strings.TrimRight(string(s.Opening[:]), "\x00"),
+			FirstFlight: s.FirstFlight,
+			Repeats:     int(s.Repeats),
+			RepeatSize:  int(s.RepeatSize),
+			Resent:      int(s.Resent),
+			Acked:       s.Acked,
+			Gap:         s.Gap != 0,
+			Gaps:        int(s.Gaps),
+			Greeted:     s.Greeted != 0,
+			Waited:      time.Duration(s.Waited) * time.Millisecond,
+			LastAt:      n.time(s.LastAt),
 		}
 
-		if s.Bytes > 0 {
+		if s.SentAt != 0 {
 			sides[i].SentAt = n.time(s.SentAt)
 		}
 		if s.Acked > 0 {
@@ -80,6 +80,7 @@ func (n *eventDecoder) sample(row *directorSample) lvs.Sample {
 	}
 
 	return lvs.Sample{
+		Protocol:    lvs.Protocol(row.Protocol),
 		Client:      addrPort(row.Client, row.Cport, row.Family),
 		Virtual:     addrPort(row.Vaddr, row.Vport, row.Family),
 		Destination: addrPort(row.Server, row.Sport, row.RipFamily),

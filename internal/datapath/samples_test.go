@@ -34,7 +34,7 @@ func (c *talk) wantsSides(when string, client, server lvs.Side) lvs.Sample {
 
 	got := c.samplesOf(c.service.ServiceKey)
 	want := []lvs.Sample{{
-		Client: c.request.from, Virtual: c.request.to, Destination: c.server().Addr, Forwarding: c.pool.forwarding, FromClient: client, FromServer: server,
+		Protocol: lvs.TCP, Client: c.request.from, Virtual: c.request.to, Destination: c.server().Addr, Forwarding: c.pool.forwarding, FromClient: client, FromServer: server,
 	}}
 	if diff := cmp.Diff(want, got, cmpopts.IgnoreTypes(time.Time{}), cmpopts.EquateComparable(netip.AddrPort{})); diff != "" {
 		c.t.Fatalf("%s (-want +got):\n%s", when, diff)
@@ -63,8 +63,8 @@ func TestSampleFollowsBothSides(t *testing.T) {
 
 		c.turn(75)
 		c.fromClient(tcpSegment{flags: "A", seq: clientISN + 1 + uint32(len(get)), ack: uint32(len(answer))}.with(nop, nop, sack(2000, 2100)))
-		client = lvs.Side{Packets: 3, SYNs: 1, ACK: true, Bytes: 18, Opening: "GET ", Acked: 34, Gap: true, Gaps: 1, Waited: 75 * time.Millisecond}
-		server = lvs.Side{Packets: 6, SYNs: 1, ACK: true, Bytes: 1134, Opening: "HTTP", Status: "503", Repeats: 3, RepeatSize: 1100, Resent: 3, Acked: 18, Greeted: true}
+		client = lvs.Side{Packets: 3, SYNs: 1, ACK: true, Bytes: 18, FirstFlight: 18, Opening: "GET / HTTP/1", Acked: 34, Gap: true, Gaps: 1, Waited: 75 * time.Millisecond}
+		server = lvs.Side{Packets: 6, SYNs: 1, ACK: true, Bytes: 1134, Opening: "HTTP/1.1 503", Repeats: 3, RepeatSize: 1100, Resent: 3, Acked: 18, Greeted: true}
 
 		s := c.wantsSides("data", client, server)
 		after := func(at time.Time) time.Duration { return at.Sub(s.Began).Round(25*time.Millisecond) / time.Millisecond }
@@ -97,8 +97,24 @@ func TestSampleOfFastOpenAndContinue(t *testing.T) {
 		c.fromServer(tcpSegment{flags: "A", ack: clientISN + 1, data: proceed})
 		c.fromClient(tcpSegment{flags: "A", seq: clientISN + 18}.with(nop, nop, stamps(clientClock, serverClock), nop, nop, sack(10, 20)))
 		c.fromServer(tcpSegment{flags: "A", seq: uint32(len(proceed)), ack: clientISN + 1, data: "HTTP/1.1 500 x"})
-		c.wantsSides("the second status", lvs.Side{Packets: 2, SYNs: 1, ACK: true, Bytes: 17, Opening: "POST", Gap: true, Gaps: 1},
-			lvs.Side{Packets: 3, SYNs: 1, ACK: true, Bytes: 39, Opening: "HTTP", Status: "500"})
+		c.wantsSides("the second status", lvs.Side{Packets: 2, SYNs: 1, ACK: true, Bytes: 17, Opening: "POST / HTTP/", Gap: true, Gaps: 1},
+			lvs.Side{Packets: 3, SYNs: 1, ACK: true, Bytes: 39, Opening: "HTTP/1.1 500"})
+	})
+}
+
+func TestSampleOfALostRequestAndAnAlert(t *testing.T) {
+	const alert = "\x15\x03\x03\x00\x02\x02\x28"
+	eachTalk(t, 0, func(t *testing.T, c *talk) {
+		c.turn(1000)
+		c.shake()
+		c.fromClient(tcpSegment{flags: "A", seq: clientISN + 1 + 500})
+		c.fromServer(tcpSegment{flags: "A", ack: clientISN + 1, data: alert})
+
+		s := c.wantsSides("500 bytes are missing", lvs.Side{Packets: 2, SYNs: 1, ACK: true, Bytes: 500},
+			lvs.Side{Packets: 2, SYNs: 1, ACK: true, Bytes: 7, Opening: alert})
+		if !s.FromClient.SentAt.IsZero() {
+			t.Errorf("the client's data has arrived at %v", s.FromClient.SentAt)
+		}
 	})
 }
 
@@ -151,5 +167,41 @@ func TestOnlyTheSampleLeavesTheShortPath(t *testing.T) {
 	samples := r.samplesOf(key)
 	if len(samples) != 2 || samples[0].Client.Port() != 1001 || !samples[0].Left || !samples[1].Left || !samples[0].FromClient.BareSYN {
 		t.Errorf("want two samples that were left, of bare SYNs, got %+v", samples)
+	}
+}
+
+// TestSampleOfUDP has a client that asks two questions in turn, as glibc does, and a large one that comes in fragments.
+func TestSampleOfUDP(t *testing.T) {
+	r := newScene(t)
+	for _, f := range families {
+		first := f.request(lvs.UDP, masqPort)
+		second, reply := first, f.reply(lvs.UDP)
+		first.payload = append([]byte("question one"), pattern(288)...)
+		second.payload = append([]byte("question two"), pattern(288)...)
+		reply.payload = []byte("no idea")
+
+		r.turn(5000)
+		for range 3 {
+			for _, frame := range append(first.fragments(t, cuts...), second.frame(t)) {
+				r.receive(r.front, frame)
+			}
+		}
+
+		r.receive(r.back, reply.frame(t))
+		wants := func(when string, client lvs.Side, left bool) {
+			got := r.samplesOf(f.service(lvs.UDP, masqPort))[0]
+			server := lvs.Side{Packets: 1, Bytes: 7, Opening: "no idea", RepeatSize: 7}
+			diff := cmp.Diff([]lvs.Side{client, server}, []lvs.Side{got.FromClient, got.FromServer}, cmpopts.IgnoreTypes(time.Time{}))
+			if diff != "" || got.Protocol != lvs.UDP || got.Left != left {
+				t.Errorf("%s: %v, left %v (-want +got):\n%s", when, got.Protocol, got.Left, diff)
+			}
+		}
+
+		wants("answered", lvs.Side{Packets: 6, Bytes: 300, Opening: "question one", Repeats: 2, RepeatSize: 300}, false)
+		for range 10 {
+			r.receive(r.front, second.frame(t))
+		}
+
+		wants("it goes on", lvs.Side{Packets: 8, Bytes: 300, Opening: "question one", Repeats: 2, RepeatSize: 300}, true)
 	}
 }

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x69e8eb1e
+	directorCRC = 0x7158651e
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x67aa449111eb12f6
+	directorSum = 0x3691ce0aa789812d
 )

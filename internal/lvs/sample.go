@@ -5,8 +5,9 @@ import (
 	"time"
 )
 
-// A Sample is what a director has seen of the first seconds of one TCP connection.
+// A Sample is what a director has seen of the first seconds of one TCP or UDP connection.
 type Sample struct {
+	Protocol                     Protocol
 	Client, Virtual, Destination netip.AddrPort
 	Forwarding                   Forwarding
 	Began                        time.Time
@@ -16,15 +17,16 @@ type Sample struct {
 }
 
 // A Side is what one end of a sampled connection has sent, until the first FIN or RST that closed it.
+// With UDP it has only Packets, LastAt, and the data and the repeats of the first datagram.
 type Side struct {
 	Packets, SYNs int
 	BareSYN       bool // its SYN had fewer options than an operating system sends
 	ACK, FIN, RST bool // ACK counts only in a packet without SYN and RST
 
-	Bytes   uint32    // of data, without repeats
-	Opening string    // the first four of those, or "" if its first segment was very short
-	Status  string    // a server's three bytes where HTTP has the status
-	SentAt  time.Time // its last data
+	Bytes       uint32    // of data, without repeats; its sequence numbers also show data that was lost on the way
+	FirstFlight uint32    // how many of those it had sent when it first acknowledged data
+	Opening     string    // up to twelve of the first bytes, without zeros at the end; "" if its first segment was very short
+	SentAt      time.Time // its last data; zero if none has arrived
 
 	// Repeats is how often it has sent the same segment again since its last new data. RepeatSize
 	// is that segment's size.

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* A sample of the TCP connections. Their first packets take the full path, which notes what each side has sent and
- * acknowledged. The doctor infers from that whether clients are served: see docs/design/director.md#the-doctor. */
+/* A sample of the TCP and UDP connections. Their first packets take the full path, which notes what each side has sent
+ * and acknowledged. The doctor infers whether clients are served: see docs/design/director.md#the-doctor. */
 #pragma once
 
 #include "packet/parse.h"
@@ -11,9 +11,13 @@
 #define SAMPLE_SHARE 8      /* and this many more for each server, so that all together start under 125 a second */
 #define SAMPLE_TIME 8000    /* ms for which a connection is followed, and keeps its row */
 #define SAMPLE_PACKETS 128  /* of one side, after which it is followed no further */
+#define SAMPLE_DATAGRAMS 8  /* the same for UDP, where only the first question counts */
+#define OPENING_SIZE 12     /* bytes that show a protocol and its refusal; HTTP's status ends there */
+#define TLS_ALERT 7         /* bytes of the shortest refusal */
 #define STAMPS_ROOM 12      /* bytes that timestamps take, which all systems put before SACK blocks */
 
-/* What one side of a connection has sent. Only that side's packets write it. */
+/* What one side of a connection has sent. Only that side's packets write it. With UDP, the repeats are those of the first
+ * datagram. */
 struct sender {
 	__u32 first;     /* the sequence number of its first byte of data */
 	__u32 bytes;     /* of data, without repeats */
@@ -23,8 +27,8 @@ struct sender {
 	__u32 sent_at;   /* clock, ms, of its last data */
 	__u32 acked_at;  /* when acked last grew */
 	__u32 last_at;
-	__u8 opening[4]; /* its first bytes, which show the protocol */
-	__u8 status[4];  /* a server's bytes 8 to 11, which hold HTTP's status */
+	__u32 first_flight;         /* bytes that it had sent when it first acknowledged data */
+	__u8 opening[OPENING_SIZE]; /* its first bytes */
 	__u16 repeat_size;
 	__u8 repeats; /* of that segment, since the last new data */
 	__u8 packets;
@@ -54,7 +58,8 @@ struct sample {
 	__u32 began;     /* clock, ms */
 	__u8 forwarding; /* FORWARD_* */
 	__u8 left;       /* 1: it went on, and was followed no further */
-	__u8 pad[2];
+	__u8 protocol;
+	__u8 pad;
 	struct sender sides[2]; /* the client's, and the server's if its packets pass here */
 };
 
@@ -104,6 +109,8 @@ static __always_inline void note_ack(struct sender *from, __u32 ack, __u32 now)
 	if ((__s32)(ack - from->first_ack - from->acked) > 0) {
 		if (!from->acked && from->bytes)
 			from->waited = now - from->sent_at;
+		if (!from->acked)
+			from->first_flight = from->bytes;
 		from->acked = ack - from->first_ack;
 		from->acked_at = now;
 		from->greeted |= !from->bytes && from->acked > 1;
@@ -121,8 +128,23 @@ static __always_inline bool shows_gap(struct context *ctx, __u32 at, __u32 end, 
 	       (__s32)(bpf_ntohl(words[1]) - ack) > 0;
 }
 
+/* read_opening copies the start of size bytes of data at an offset of the frame. */
+static __always_inline void read_opening(struct context *ctx, __u32 at, __s32 size, __u8 *opening)
+{
+	if (size >= OPENING_SIZE)
+		read_frame(ctx, at, opening, OPENING_SIZE);
+	else if (size >= TLS_ALERT)
+		read_frame(ctx, at, opening, TLS_ALERT);
+}
+
+/* is_interim reports whether a server has so far sent an HTTP status of 1xx, such as 100 Continue. */
+static __always_inline bool is_interim(const struct sender *from)
+{
+	return from->opening[0] == 'H' && from->opening[9] == '1' && from->opening[11] != '1'; /* after 101, HTTP ends */
+}
+
 /* note_segment adds a TCP packet to its side. */
-__noinline int note_segment(struct context *ctx, const struct packet *p, struct sender *from, __u32 from_server)
+__noinline int note_segment(struct context *ctx, const struct packet *p, struct sender *from)
 {
 	__u32 now = now_ms(), header, offset, data_at;
 	struct tcphdr tcp;
@@ -159,18 +181,63 @@ __noinline int note_segment(struct context *ctx, const struct packet *p, struct 
 		note_ack(from, ack, now);
 	}
 
-	if (size <= 0 || flags & TCP_RST)
+	if (flags & TCP_RST)
 		return 0;
 
 	offset = flags & TCP_SYN ? 0 : bpf_ntohl(tcp.seq) - from->first; /* with Fast Open, a SYN has data */
-	if (size >= 12 && (!offset || (from->status[1] == '1' && offset == from->bytes))) { /* or it follows a 100 Continue */
-		read_frame(ctx, data_at, from->opening, sizeof(from->opening));
-		if (from_server)
-			read_frame(ctx, data_at + 8, from->status, sizeof(from->status));
+	if (size <= 0) {
+		if ((__s32)(offset - from->bytes) > 1) /* data was lost on its way here; a FIN counts as one */
+			from->bytes = offset;
+		return 0;
 	}
+
+	if (!offset || (is_interim(from) && offset == from->bytes))
+		read_opening(ctx, data_at, size, from->opening);
 
 	note_data(from, offset, size, now);
 	return 0;
+}
+
+/* note_datagram adds a UDP packet to its side. */
+__noinline int note_datagram(struct context *ctx, const struct packet *p, struct sender *from)
+{
+	__u32 now = now_ms(), opening[OPENING_SIZE / 4] = {};
+	const __u32 *first;
+	struct udphdr udp;
+	__u16 size;
+
+	if (!p || !from || read_frame(ctx, p->transport, &udp, sizeof(udp)))
+		return 0;
+
+	size = bpf_ntohs(udp.len) - sizeof(udp); /* of all its fragments */
+	read_opening(ctx, p->transport + sizeof(udp), size, (__u8 *)opening);
+	first = (const __u32 *)from->opening;
+
+	if (!from->packets) {
+		__builtin_memcpy(from->opening, opening, OPENING_SIZE);
+		from->repeat_size = size;
+		from->bytes = size;
+		from->sent_at = now;
+	} else if (size == from->repeat_size && first[0] == opening[0] && first[1] == opening[1] && first[2] == opening[2]) {
+		from->repeats++;
+		from->sent_at = now;
+	}
+
+	from->packets++;
+	from->last_at = now;
+	return 0;
+}
+
+/* note_side adds a packet to its side, and reports whether that side may send more in the sample. */
+static __always_inline bool note_side(struct context *ctx, const struct packet *p, struct sender *from)
+{
+	if (p->protocol == IPPROTO_UDP) {
+		note_datagram(ctx, p, from);
+		return from->packets < SAMPLE_DATAGRAMS;
+	}
+
+	note_segment(ctx, p, from);
+	return from->packets < SAMPLE_PACKETS;
 }
 
 /* note_sample notes a packet of a sampled connection. It returns the connection to the short path when its time or its
@@ -192,8 +259,8 @@ __noinline int note_sample(struct context *ctx, const struct packet *p, __u32 sl
 
 	from = &s->sides[from_server];
 	if (s->index == index && s->generation == STATE_GENERATION(state)) {
-		note_segment(ctx, p, from, from_server); /* also the last, which may be a late answer */
-		if (from->packets < SAMPLE_PACKETS && now_ms() - s->began < SAMPLE_TIME)
+		/* It notes the last packet too, which may be a late answer. */
+		if (note_side(ctx, p, from) && now_ms() - s->began < SAMPLE_TIME)
 			return 0;
 		s->left = 1;
 	}
@@ -203,7 +270,7 @@ __noinline int note_sample(struct context *ctx, const struct packet *p, __u32 sl
 }
 
 /* begin_sample uses up a server's turn. It adds a new connection to the sample, if that begins with another machine's
- * SYN and its row is free. FTP's control connections pass forward_known twice, so they stay out. */
+ * SYN or datagram, and its row is free. FTP's control connections pass forward_known twice, so they stay out. */
 __noinline int begin_sample(struct context *ctx, const struct packet *p, __u32 index)
 {
 	struct sample *s = sample_at(index);
@@ -211,14 +278,16 @@ __noinline int begin_sample(struct context *ctx, const struct packet *p, __u32 i
 	struct dest *d = c ? dest_at(c->dest) : NULL;
 	__u32 now = now_ms();
 	__u64 state;
+	bool opens;
 
 	if (!p || !s || !c || !d)
 		return 0;
 
 	WRITE(d->sampled, now);
 	state = READ(c->state);
-	if (p->protocol != IPPROTO_TCP || p->event != EVENT_SYN || p->flags & PACKET_QUOTED || state & STATE_FLAG_LOCAL ||
-	    is_ftp_control(c, state) || is_closed(state) || (s->index && now - s->began < SAMPLE_TIME))
+	opens = p->protocol == IPPROTO_UDP || (p->protocol == IPPROTO_TCP && p->event == EVENT_SYN);
+	if (!opens || p->flags & PACKET_QUOTED || state & STATE_FLAG_LOCAL || is_ftp_control(c, state) || is_closed(state) ||
+	    (s->index && now - s->began < SAMPLE_TIME))
 		return 0;
 
 	WRITE(s->index, 0);
@@ -235,8 +304,9 @@ __noinline int begin_sample(struct context *ctx, const struct packet *p, __u32 i
 	s->generation = STATE_GENERATION(state);
 	s->began = now;
 	s->forwarding = STATE_FORWARD(state);
+	s->protocol = p->protocol;
 	s->left = 0;
-	note_segment(ctx, p, &s->sides[0], false);
+	note_side(ctx, p, &s->sides[0]);
 	WRITE_RELEASE(s->index, index);
 	__sync_val_compare_and_swap(&c->state, state, state | STATE_FLAG_SAMPLED);
 	return 0;
