@@ -29,10 +29,13 @@ type arrivals struct {
 	gapAt   time.Time
 	// servedAt is the last packet of a finished handshake, or of another protocol than TCP. The end
 	// of a flood is no finding.
-	servedAt time.Time
-	client   netip.Addr // of the last sampled connection that was served
-	opened   opened
-	volume   volume
+	servedAt     time.Time
+	client       netip.Addr // of the last sampled connection that was served
+	opened       opened
+	volume       volume // of new connections
+	packetVolume volume
+	crowd        crowd
+	halved       bool // the traffic has fallen to under half, and has not recovered
 }
 
 // stopped reports whether steady traffic has paused for twice as long as it ever does. That stays a
@@ -67,6 +70,20 @@ func (a *arrivals) count(packets uint64, now time.Time) {
 	}
 }
 
+// countCrowd notes a poll's samples. While traffic is missing, it keeps what the service had before.
+func (a *arrivals) countCrowd(samples []sample, now time.Time) {
+	a.halved = a.fell() && (a.halved || 2*a.volume.rate < a.volume.usual())
+	if !a.stopped(now) && !a.fell() {
+		a.crowd.count(samples, now)
+	}
+}
+
+// isAlarming reports whether missing traffic is more than a notice: a crowd has gone, or a check or probe fails too.
+func (a *arrivals) isAlarming(servers []*server, now time.Time) bool {
+	fails := func(s *server) bool { return s.serving() && (s.failsCheck() || s.failures > 0 && s.everPassed) }
+	return a.crowd.isSteady() && (a.stopped(now) || a.halved) || slices.ContainsFunc(servers, fails)
+}
+
 func lastServedClient(samples []sample) netip.Addr {
 	for _, v := range slices.Backward(samples) {
 		if v.outcome == served {
@@ -93,6 +110,7 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 			}
 			all[name].count(s.service.Stats.InPkts, f.At)
 			all[name].countVolume(s, f.At)
+			all[name].countCrowd(f.samplesOf(*s.siblings), f.At)
 		}
 
 		a := all[name]
@@ -124,13 +142,16 @@ func checkArrivals(f *Facts) (problems []status.Problem) {
 		return nil
 	}
 
+	seen := map[*[]*server]bool{}
 	for _, s := range f.servers {
-		if !s.serving() {
+		if !s.serving() || seen[s.siblings] {
 			continue
 		}
 
+		seen[s.siblings] = true
+
 		a := f.arrivals[s.service.ServiceKey.String()]
-		if a == nil || !a.stopped(f.At) && a.volume.fellAt.IsZero() {
+		if a == nil || !a.stopped(f.At) && !a.fell() {
 			continue
 		}
 
@@ -139,6 +160,9 @@ func checkArrivals(f *Facts) (problems []status.Problem) {
 
 		values["machine"] = values["router"]
 		values["machine"+problem.InChinese] = values["router"+problem.InChinese]
+		if !a.isAlarming(*s.siblings, f.At) {
+			values[problem.Slight] = "true"
+		}
 		if !a.stopped(f.At) {
 			values["rate"] = fmt.Sprintf("%.1f", a.volume.rate)
 			values["usual"] = fmt.Sprintf("%.1f", a.volume.usual())

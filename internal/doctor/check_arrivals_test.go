@@ -44,8 +44,8 @@ func TestArrivals(t *testing.T) {
 		want    string
 	}
 
-	const stopped, withheld = "warning traffic_stopped 192.0.2.254", " router_withholds 192.0.2.254"
-	const fell = "warning traffic_fell 192.0.2.254"
+	const stopped, withheld = "notice traffic_stopped 192.0.2.254", " router_withholds 192.0.2.254"
+	const fell = "notice traffic_fell 192.0.2.254"
 	clients := from(farAway)
 	sender := netip.MustParseAddr("192.0.2.2")
 	checked := func(s *site) {
@@ -96,12 +96,12 @@ func TestArrivals(t *testing.T) {
 			{stale, idle, 6, "critical" + withheld},
 		},
 		"it sends them elsewhere":   {steady, {func(s *site) { s.router.divertsTo = probe.MAC{2, 5: 77} }, idle, 12, "critical" + withheld}},
-		"sampled clients stop":      {{idle, sampled, 20, ""}, {idle, idle, 20, "warning traffic_stopped 203.0.113.10"}},
+		"sampled clients stop":      {{idle, sampled, 20, ""}, {idle, idle, 20, "notice traffic_stopped 203.0.113.10"}},
 		"it falls":                  {{idle, busy, 20, ""}, {idle, clients, 17, fell}, {idle, idle, 10, stopped}, {idle, clients, 3, ""}},
 		"it falls, and then pauses": {{idle, busy, 20, ""}, {idle, idle, 6, ""}, {idle, clients, 11, fell}, {idle, idle, 9, fell}, {idle, idle, 6, stopped}},
 		"it falls beside client_check": {
 			{checked, func(s *site) { busy(s); from(sender)(s) }, 20, ""},
-			{idle, func(s *site) { clients(s); from(sender)(s); from(sender)(s); from(sender)(s) }, 17, fell},
+			{idle, func(s *site) { clients(s); from(sender)(s) }, 17, fell},
 		},
 		"a server answers ARP": {
 			steady,

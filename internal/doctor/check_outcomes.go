@@ -5,136 +5,48 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
 )
 
-const (
-	leastFailures = 3               // of a finding
-	manyFailures  = 10              // from which new clients count like regular ones
-	leastSpan     = 3 * time.Second // between the first and the last failure, so that one burst is no finding
-)
-
-// A tally sums up sampled connections, from the first that has failed.
-type tally struct {
-	failures []sample // oldest first
-	served   []sample
-	regular  int // failures of regular clients
-	since    int // served connections since the last failure
-}
-
-// tallyOf sums up samples, oldest first. Some failures don't count while other connections are served: a waiting
-// connection may be a long poll, and a denied request may be a dead link. If the client is new, an unfinished
-// handshake may be forged, and a connection that was closed without data may be a scan.
-func tallyOf(samples []sample) (t tally) {
-	lastServed := -1
-	for i, v := range samples {
-		if v.outcome == served {
-			lastServed = i
-		}
-	}
-
-	for i, v := range samples {
-		mayBeNoise := (v.outcome == unfinished || v.outcome == closedEmpty) && !v.regular
-		nearServed := lastServed >= 0 && v.Began.Sub(samples[lastServed].Began) < 2*answerTime
-		switch {
-		case v.outcome == served && len(t.failures) > 0:
-			t.served = append(t.served, v)
-			t.since++
-		case !v.failed(), (v.outcome == waiting || v.outcome == denied) && i < lastServed:
-		case mayBeNoise && nearServed:
-		default:
-			t.failures = append(t.failures, v)
-			t.since = 0
-			if v.regular {
-				t.regular++
-			}
-		}
-	}
-
-	return t
-}
-
-// failing reports whether enough connections fail for a finding: all of the latest, a fifth of the regular clients'
-// connections, or a quarter of many.
-func (t *tally) failing() bool {
-	failed, served := len(t.failures), len(t.served)
-	if failed < leastFailures || t.failures[failed-1].Began.Sub(t.failures[0].Began) < leastSpan || t.recovered() {
-		return false
-	}
-
-	otherFailure := func(v sample) bool {
-		return v.outcome != denied || v.Client.Addr() != t.failures[0].Client.Addr()
-	}
-	if !slices.ContainsFunc(t.failures, otherFailure) {
-		return false // one client asks for what it can't have
-	}
-
-	fifthOfRegulars := t.regular >= leastFailures && 4*t.regular >= served
-	quarterOfMany := failed >= manyFailures && 3*failed >= served
-	return served == 0 || fifthOfRegulars || quarterOfMany
-}
-
-// recovered reports whether far more connections in a row were served than between two failures. A stall shows late, so
-// these must have begun over a longer time than that takes.
-func (t *tally) recovered() bool {
-	between := len(t.served) - t.since
-	last := t.failures[len(t.failures)-1]
-	if t.since < leastFailures+8*between/len(t.failures) {
-		return false
-	}
-	return between == 0 || t.served[len(t.served)-1].Began.Sub(last.Began) > 2*answerTime
-}
-
-// commonest returns the failures that have the most frequent outcome.
-func (t *tally) commonest() []sample {
-	byOutcome := map[outcome][]sample{}
-	best := undecided
-	for _, v := range t.failures {
-		byOutcome[v.outcome] = append(byOutcome[v.outcome], v)
-		if len(byOutcome[v.outcome]) >= len(byOutcome[best]) {
-			best = v.outcome
-		}
-	}
-
-	return byOutcome[best]
-}
-
-// onlyClient returns the client that has all failures and no served connection, if other clients are served.
-func (t *tally) onlyClient() (netip.Addr, bool) {
-	client := t.failures[0].Client.Addr()
-	isOther := func(v sample) bool { return v.Client.Addr() != client }
-	isSame := func(v sample) bool { return !isOther(v) }
-	return client, t.regular > 0 && len(t.served) >= leastFailures && !slices.ContainsFunc(t.failures, isOther) && !slices.ContainsFunc(t.served, isSame)
-}
-
 // checkOutcomes finds the services whose sampled connections fail. It compares the servers, and the
 // clients, to see where.
 func checkOutcomes(f *Facts) (problems []status.Problem) {
 	for _, s := range f.servers {
 		if s == (*s.siblings)[0] && !f.vips[s.vip.Addr()].standby {
-			problems = append(problems, f.outcomesOf(*s.siblings)...)
+			problems = append(problems, f.steadyFindings(*s.siblings)...)
 		}
 	}
 	return problems
 }
 
-func (f *Facts) outcomesOf(servers []*server) (problems []status.Problem) {
-	servers = slices.DeleteFunc(slices.Clone(servers), func(s *server) bool {
-		return len(f.sampled[s]) == 0 || !s.serving() || s.failsCheck() // a failing check will take it out
-	})
-
-	var all []sample
+// samplesOf returns the samples of several servers, oldest first.
+func (f *Facts) samplesOf(servers []*server) (all []sample) {
 	for _, s := range servers {
 		all = append(all, f.sampled[s]...)
 	}
 
 	slices.SortStableFunc(all, func(a, b sample) int { return a.Began.Compare(b.Began) })
+	return all
+}
 
-	if total := tallyOf(all); total.failing() {
+// findingsOf returns what the current samples of a service's servers show.
+func (f *Facts) findingsOf(servers []*server) map[*server]*finding {
+	found := map[*server]*finding{}
+	add := func(p status.Problem, hit ...*server) {
+		shared := &finding{Problem: p, servers: len(hit), foundAt: f.At, failingAt: f.At}
+		for _, s := range hit {
+			found[s] = shared
+		}
+	}
+
+	servers = slices.DeleteFunc(slices.Clone(servers), func(s *server) bool {
+		return len(f.sampled[s]) == 0 || !s.judgedBySamples()
+	})
+
+	if total := tallyOf(f.samplesOf(servers)); total.failing() {
 		failsNone := func(s *server) bool {
 			return !slices.ContainsFunc(f.sampled[s], sample.failed) &&
 				slices.ContainsFunc(f.sampled[s], func(v sample) bool {
@@ -146,22 +58,27 @@ func (f *Facts) outcomesOf(servers []*server) (problems []status.Problem) {
 			return !slices.ContainsFunc(f.sampled[s], sample.failed)
 		})
 		if client, alone := total.onlyClient(); alone && len(hit) > 1 {
-			return []status.Problem{f.aboutClient(client, hit, &total)}
+			add(f.aboutClient(client, hit, &total), hit...)
+			return found
 		}
 
 		if len(hit) > 1 && !slices.ContainsFunc(servers, failsNone) {
-			return []status.Problem{f.aboutOutcomes(hit, &total)}
+			add(f.aboutOutcomes(hit, &total), hit...)
+			return found
 		}
 	}
 
 	for _, s := range servers {
 		if t := tallyOf(f.sampled[s]); t.failing() {
-			problems = append(problems, f.aboutOutcomes([]*server{s}, &t))
+			add(f.aboutOutcomes([]*server{s}, &t), s)
 		}
 	}
 
-	return problems
+	return found
 }
+
+// judgedBySamples reports whether a server gets clients, and no failing check is about to take it out.
+func (s *server) judgedBySamples() bool { return s.serving() && !s.failsCheck() }
 
 var outcomeCodes = map[outcome]status.Code{
 	unfinished:  problem.ClientsStuck,
@@ -176,6 +93,53 @@ var outcomeCodes = map[outcome]status.Code{
 	serverError: problem.ServerErrors,
 	denied:      problem.ServerErrors,
 	lossy:       problem.PacketsLost,
+	turnedAway:  problem.ClientsTurnedAway,
+	tlsBroken:   problem.TLSHandshakesFail,
+	unanswered:  problem.UDPUnanswered,
+	silent:      problem.ClientsStalled,
+	cutOff:      problem.ClientsCutOff,
+}
+
+// codeOf returns the code for a failed sample of a server.
+func (s *server) codeOf(v sample) status.Code {
+	switch {
+	case v.Protocol == lvs.UDP && v.outcome == denied:
+		return problem.ClientsTurnedAway
+	case v.Protocol == lvs.UDP:
+		return problem.UDPUnanswered
+	case s.service.Flags&lvs.ProxyProtocol != 0 && slices.Contains([]outcome{closedEmpty, turnedAway}, v.outcome):
+		return problem.ProxyProtocolRejected
+	}
+
+	return outcomeCodes[v.outcome]
+}
+
+// A phrase is a value of a problem, in both languages.
+type phrase struct{ english, chinese string }
+
+func (p phrase) set(values status.Values, name string) {
+	values[name] = p.english
+	values[name+problem.InChinese] = p.chinese
+}
+
+// stageOf says how far a connection has got that hangs or was cut off.
+func stageOf(v sample) phrase {
+	client := &v.FromClient
+	answered := v.outcome == silent || v.outcome == cutOff
+	switch {
+	case inTLSHandshake(client):
+		return phrase{"in the TLS handshake", "TLS 握手期间"}
+	case beginsWith(client, tlsHandshake):
+		return phrase{"after the TLS handshake", "TLS 握手之后"}
+	case answered:
+		return phrase{"after the server's first data", "服务器发出首批数据之后"}
+	case client.Bytes == 0:
+		return phrase{"before the server's greeting", "服务器发出欢迎信息之前"}
+	case client.SentAt.IsZero():
+		return phrase{"with a request that does not reach the director", "请求到达调度器之前"}
+	}
+
+	return phrase{"before the server's first byte", "服务器发出第一个字节之前"}
 }
 
 // aboutOutcomes returns the problem for the commonest failure at one server, or at several alike.
@@ -183,16 +147,20 @@ func (f *Facts) aboutOutcomes(servers []*server, t *tally) status.Problem {
 	failures := t.commonest()
 	s := servers[0]
 	last := failures[len(failures)-1]
-	code := outcomeCodes[last.outcome]
+	code := s.codeOf(last)
 	values := f.tallyValues(servers, t)
 	values["client"] = last.Client.Addr().String()
-	values["status"] = last.FromServer.Status
+	values["status"] = httpStatus(&last.FromServer)
 	values["port"] = strconv.Itoa(int(last.Destination.Port()))
 	values["vport"] = strconv.Itoa(int(last.Virtual.Port()))
+	values["peer"] = last.Destination.String()
 	values["url"] = "http://" + last.Destination.String() + "/"
 
-	if last.outcome == closedEmpty && s.service.Flags&lvs.ProxyProtocol != 0 {
-		code = problem.ProxyProtocolRejected
+	if code == problem.ClientsStalled || code == problem.ClientsCutOff {
+		stageOf(last).set(values, "stage")
+	}
+	if refusal, refuses := refusalOf(last.Sample); refuses {
+		refusal.set(values, "answer")
 	}
 
 	switch {
@@ -203,10 +171,13 @@ func (f *Facts) aboutOutcomes(servers []*server, t *tally) status.Problem {
 		delete(values, "machine")
 	}
 
-	anyoneCanCause := slices.Contains([]outcome{unfinished, stuck, repliesLost, closedEmpty, rejected}, last.outcome)
+	anyoneCanCause := slices.Contains([]outcome{unfinished, stuck, repliesLost, closedEmpty, rejected, turnedAway, tlsBroken}, last.outcome)
 	weakEvidence := t.regular < leastFailures && (len(failures) < manyFailures || anyoneCanCause)
-	if weakEvidence || last.outcome == waiting || last.outcome == denied {
+	if weakEvidence || last.standsOut || last.outcome == waiting || last.outcome == denied {
 		values[problem.Tentative] = "true"
+	}
+	if t.regular == 0 && t.fromOneClient() {
+		values[problem.Slight] = "true"
 	}
 
 	return f.describe(code, values)

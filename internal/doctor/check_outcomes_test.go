@@ -118,14 +118,23 @@ func TestSampledOutcomes(t *testing.T) {
 		{"long polls", always(isServed), every(2, isWaiting), 12, idle, ""},
 		{"errors", always(isServed), every(2, status500), 6, idle, "critical server_errors " + allThree},
 		{"bad requests", always(isServed), always(status400), 6, idle, ""},
-		{"PROXY, 400", always(status400), always(status400), 6, proxied, "warning proxy_protocol_rejected " + allThree},
-		{"PROXY, closed", always(isClosed), always(isClosed), 6, proxied, "warning proxy_protocol_rejected " + allThree},
+		{"one stranger", always(isClosed), always(isClosed), 6, idle, "notice clients_closed " + allThree},
+		{"one stranger among clients", always(isServed), func(n int) (exchange, byte) { return []exchange{isServed, givesUp}[n%2], byte(10 + n%2) }, 6, idle, ""},
+		{"MySQL turns all away", always(isGreeted), always(sides(mute, answer("", opening(mysqlError)))), 6, idle, "critical clients_turned_away " + allThree},
+		{"one server speaks no TLS", always(isServed), every(3, sides(request(0, opening(hello)), answer("400"))), 6, idle, "critical clients_turned_away 192.0.2.12 192.0.2.12"},
+		{"one server has a wrong certificate", always(isServed), every(3, refusesCertificate), 6, idle, "critical tls_handshakes_fail 192.0.2.12 192.0.2.12"},
+		{"scanners try old TLS", always(isServed), func(n int) (exchange, byte) {
+			return []exchange{isServed, refusesCertificate}[n%2], byte(10 + n%2*(1+n%50))
+		}, 6, idle, ""},
+		{"a known client tries old TLS", twoClients(always(isServed)), func(n int) (exchange, byte) { return []exchange{isServed, refusesCertificate}[n%2], byte(10 + n%2) }, 6, idle, ""},
+		{"PROXY, 400", twoClients(always(status400)), twoClients(always(status400)), 6, proxied, "warning proxy_protocol_rejected " + allThree},
+		{"PROXY, closed", twoClients(always(isClosed)), twoClients(always(isClosed)), 6, proxied, "warning proxy_protocol_rejected " + allThree},
 		{"large packets", always(isServed), always(sides(request(0, repeats(3, 1448)), unseen)), 6, idle, "critical large_packets_lost " + sharedWay},
 		{"large packets at one server", always(isServed), every(3, sides(request(0, repeats(3, 1448)), unseen)), 6, idle, "critical large_packets_lost 192.0.2.12 192.0.2.12"},
 		{"losses", always(isServed), every(4, isLossy), 6, idle, "warning packets_lost " + sharedWay},
 		{"a few clients have losses", always(isServed), every(10, isLossy), 10, idle, ""},
-		{"resets after the handshake", always(isServed), always(isMute), 6, idle, "warning clients_stalled " + allThree},
-		{"NAT servers reset them", always(isServed), always(sides(lvs.Side{SYNs: 1, ACK: true}, lvs.Side{SYNs: 1, RST: true})), 6, idle, "warning clients_stalled " + allThree},
+		{"nobody asks anything", always(isServed), always(isMute), 6, idle, ""},
+		{"NAT servers reset them", always(isServed), always(sides(lvs.Side{SYNs: 1, ACK: true}, lvs.Side{SYNs: 1, RST: true})), 6, idle, "critical clients_closed " + allThree},
 		{"spare connections", always(isServed), every(2, isMute), 6, idle, ""},
 		{"a pool's idle connections", always(sides(request(300, opening("*1\r\n")), unseen)), always(isMute), 6, idle, ""},
 		{"new clients say nothing", always(isServed), newClients(always(isMute)), 6, idle, ""},
@@ -133,15 +142,18 @@ func TestSampledOutcomes(t *testing.T) {
 		{"dead links", twoClients(always(isServed)), twoClients(every(2, status404)), 6, idle, ""},
 		{"one client guesses", always(isServed), always(status404), 6, idle, ""},
 		{"new clients guess", always(isServed), newClients(always(status404)), 6, idle, ""},
-		{"TLS from the start", always(isForged), always(sides(request(1, fin, opening("\x16\x03\x01")), unseen)), 6, idle, "warning clients_closed " + allThree},
+		{"TLS from the start", always(isForged), twoClients(always(sides(request(1, fin, opening(hello)), unseen))), 6, idle, "warning clients_closed " + allThree},
 		{"lost replies", always(isServed), always(sides(lvs.Side{SYNs: 2}, accepted)), 6, withRouter, "critical replies_lost 192.0.2.254 192.0.2.13, 192.0.2.12, 192.0.2.11"},
 		{"one client", func(n int) (exchange, byte) { return isServed, byte(10 + n%2) }, oneClient, 6, idle, "warning client_fails 203.0.113.11 192.0.2.13, 192.0.2.12, 192.0.2.11"},
 		{"many new clients fail", always(isServed), newClients(every(2, givesUp)), 6, idle, "critical clients_stalled " + allThree},
 		{"scanners are turned away", always(isServed), newClients(every(2, isClosed)), 6, idle, ""},
 		{"all new clients are turned away", always(isServed), newClients(always(isClosed)), 6, idle, "warning clients_closed " + allThree},
 		{"greetings stop", always(isGreeted), always(ungreeted), 6, idle, "critical clients_stalled " + allThree},
-		{"browsers connect in advance", always(isServed), always(sides(lvs.Side{SYNs: 1, ACK: true, FIN: true, Acked: 1}, unseen)), 6, idle, ""},
-		{"not even a FIN is answered", always(isServed), always(ungreeted), 6, idle, "warning clients_stalled " + allThree},
+		{"browsers connect in advance", always(isServed), always(lasts(time.Second, sides(lvs.Side{SYNs: 1, ACK: true, FIN: true, Acked: 1}, unseen))), 6, idle, ""},
+		{"requests are lost on their way", always(isServed), always(losesRequest), 6, idle, "critical clients_stalled " + allThree},
+		{"those of new clients too", always(isServed), newClients(always(losesRequest)), 6, idle, "critical clients_stalled " + allThree},
+		{"nothing but long polls", always(isWaiting), twoClients(always(isWaiting)), 6, idle, ""},
+		{"visitors leave their long polls", always(late), every(2, givesUp), 12, idle, ""},
 		{"a firewall resets the answers", always(isServed), every(2, sides(request(0, rst), unseen)), 6, idle, "critical clients_stalled " + allThree},
 		{"a monitor does not wait", always(isServed), newClients(always(sides(request(0, rst), unseen))), 6, idle, ""},
 		{"a client of another protocol does not", always(isServed), always(sides(request(0, rst, opening("PING")), unseen)), 6, idle, ""},
@@ -263,6 +275,31 @@ func TestChangeBeforeAFault(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLostRouteIsCriticalOnlyWhileClientsFail(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		w := s.watch()
+		run(t, w, s, sampling(3, always(isServed)), 5*time.Second, false)
+		s.host.routes[s.machines[1].addr] = route{device: "eth0", gateway: gateway}
+
+		takenOut := func(s *site) {
+			down := status.ServerStatus{Address: s.Services[0].Destinations[1].Addr, Forwarding: "Route"}
+			s.Pools = []status.VirtualStatus{{Service: []string{"tcp/" + vip.String()}, Servers: []status.ServerStatus{down}}}
+			s.Services[0].Destinations[1].Weight = 0
+		}
+
+		for _, step := range []struct {
+			traffic func(*site)
+			want    string
+		}{{sampling(3, every(3, isStuck)), "critical"}, {sampling(3, always(isServed)), "warning"}, {takenOut, "warning"}} {
+			run(t, w, s, step.traffic, 5*time.Second, false)
+			if got := outline(t, w); got != step.want+" direct_route_lost director1" {
+				t.Errorf("got %q, want a %s", got, step.want)
+			}
+		}
+	})
 }
 
 func TestOneStuckClientIsAWarning(t *testing.T) {

@@ -29,6 +29,9 @@ func checkServers(f *Facts) (problems []status.Problem) {
 		if slices.Contains(needClients, code) || code == problem.ServerUnreachable && f.watched { // lc avoids it after one stuck client
 			code = f.weigh(code, s, values)
 		}
+		if code == problem.DirectRouteLost && f.sparesClients(s) {
+			values[problem.Tentative] = "true"
+		}
 		if code != "" {
 			problems = append(problems, f.aboutServer(code, s, values))
 		}
@@ -37,14 +40,21 @@ func checkServers(f *Facts) (problems []status.Problem) {
 	return problems
 }
 
+// sparesClients reports whether a server gets no clients, or has served the last one that a sample shows.
+func (f *Facts) sparesClients(s *server) bool {
+	for _, v := range slices.Backward(f.sampled[s]) {
+		if v.outcome != undecided && s.serving() {
+			return v.outcome == served
+		}
+	}
+	return !s.serving()
+}
+
 // needClients are the problems that a firewall against the director, or one stuck handshake, would show too.
 var needClients = []status.Code{
 	problem.ServerLacksVIP, problem.ServerNotListening, problem.NATGateway, problem.TunnelSilent, problem.ServerNoReturnRoute,
+	problem.DirectorIsGateway,
 }
-
-// answeredUDP are the ports of UDP services whose clients need replies: DNS, NTP, SNMP, QUIC, IKE,
-// OpenVPN, RADIUS, STUN and SIP.
-var answeredUDP = []uint16{53, 123, 161, 443, 500, 1194, 1812, 1813, 3478, 4500, 5060}
 
 // weigh returns the code for such a problem, and makes it tentative until several clients fail. A
 // TCP probe that has never passed proves nothing about a UDP service that may be one-way.
@@ -54,7 +64,7 @@ func (f *Facts) weigh(code status.Code, s *server, values status.Values) status.
 	}
 
 	hung := f.hung(s) && s.halfOpen() >= leastFailures
-	s.clientsFail = s.clientsFail || hung || s.udp.silent(f.At) || len(tallyOf(f.sampled[s]).failures) >= leastFailures
+	s.clientsFail = s.clientsFail || hung || len(tallyOf(f.sampled[s]).failures) >= leastFailures
 	if !s.clientsFail {
 		values[problem.Tentative] = "true"
 	}
@@ -179,6 +189,9 @@ func (f *Facts) inferredCause(s *server, values status.Values) status.Code {
 	case nat && s.probed.forwarded == probe.NotSent && s.probedAfter(unanswered): // a server answers even forged SYNs
 		return problem.NATGateway
 	case !nat && s.probedAfter(stuck) && s.looksReal(stuck) && (!f.watched || !s.mayBeScan(stuck)):
+		if s.probed.viaDirector {
+			return problem.DirectorIsGateway
+		}
 		return problem.ServerNoReturnRoute
 	}
 
@@ -219,9 +232,7 @@ func (s *server) looksReal(stuck []handshake) bool {
 	siblingServes := slices.ContainsFunc(*s.siblings, func(other *server) bool {
 		return other != s && other.far.servedAt.After(s.far.servedAt) && other.halfOpen()*outnumber <= len(stuck)
 	})
-	schedulerSpreads := s.service != nil && s.service.Flags&lvs.Persistent == 0 &&
-		slices.Contains(spreadingSchedulers, s.service.Scheduler)
-	spreads := severalClients || schedulerSpreads
+	spreads := severalClients || s.spreadsClients()
 	if siblingServes && spreads && len(stuck) >= 2 {
 		return true
 	}

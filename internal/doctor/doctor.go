@@ -29,7 +29,7 @@ var checks = []Check{
 }
 
 // symptomChecks find that clients fail, whatever the cause. A problem that is found earlier may explain theirs.
-var symptomChecks = []Check{checkWay, checkRouters, checkOutcomes, checkUDP, checkArrivals}
+var symptomChecks = []Check{checkWay, checkRouters, checkOutcomes, checkArrivals}
 
 // explainedBy returns a function that reports whether one of the problems keeps the same clients out as a symptom.
 func explainedBy(problems []status.Problem) func(symptom status.Problem) bool {

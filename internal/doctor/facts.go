@@ -45,7 +45,7 @@ type Director struct {
 	Incidents func() ([]Incident, error)
 	// IncidentCount grows with each such packet.
 	IncidentCount uint64
-	// Samples returns the sampled TCP connections, oldest first.
+	// Samples returns the sampled connections, oldest first.
 	Samples func() ([]lvs.Sample, error)
 
 	Config   *config.Config   // keepalived.conf, or nil

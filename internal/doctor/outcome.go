@@ -25,15 +25,21 @@ const (
 	stalled     // the client gave up, or repeats its request
 	aborted     // the client, or a firewall in its name, reset it at once after the request
 	waiting     // the client still waits for the first byte, as with a long poll
-	rejected    // the server answered with HTTP's 400 or a TLS alert
+	rejected    // the server answered with HTTP's 400
 	serverError // the server answered with one of HTTP's 5xx
-	denied      // the server answered with one of HTTP's other 4xx, and asked for no login
+	denied      // the server answered with one of HTTP's other 4xx that asks for no login, or with DNS's error
 	lossy       // it gets through, but lost packets have made it slow
+	turnedAway  // the server's first answer is its protocol's refusal
+	tlsBroken   // it was closed in the TLS handshake, after the server had sent data
+	unanswered  // the client repeats its UDP question
+	silent      // it had data, and then the client fell silent, or gave up after a pause
+	cutOff      // it had data, and then the server reset it
 )
 
 const (
 	answerTime = 4 * time.Second // after which a client that has got nothing counts as waiting
 	leastWait  = time.Second / 2 // a client that leaves sooner has not given up on an answer
+	leastPause = time.Second     // a client that leaves sooner after data has what it came for
 	lostAfter  = 3               // repeats of one segment, which take over a second
 	slowAfter  = 2 * time.Second // from which a connection with losses counts as slow
 	longUpload = 100             // packets, which only a server that acknowledges them gets
@@ -42,11 +48,65 @@ const (
 
 // outcomeOf returns what a sample shows at a time.
 func outcomeOf(s *lvs.Sample, now time.Time) outcome {
-	o := progressOf(s, now)
-	if (o == undecided || o == served || o == waiting) && slowedByLoss(s) {
-		return lossy
+	if s.Protocol == lvs.UDP {
+		return datagramOutcome(s, now)
 	}
+
+	o := progressOf(s, now)
+	switch {
+	case (o == undecided || o == served || o == waiting) && slowedByLoss(s):
+		return lossy
+	case o == served:
+		return endOf(s, now)
+	}
+
 	return o
+}
+
+// datagramOutcome returns what became of the first question of a UDP client. If replies bypass
+// the director, only a client that asks again shows that it has got none.
+func datagramOutcome(s *lvs.Sample, now time.Time) outcome {
+	client := &s.FromClient
+	askedFor := client.SentAt.Sub(s.Began)
+	_, refuses := refusalOf(s)
+	direct := !s.Forwarding.Translates()
+
+	switch {
+	case refuses:
+		return denied
+	case s.FromServer.Packets > 0:
+		return served
+	case now.Sub(s.Began) < answerTime, direct && !slices.Contains(numberedUDP, s.Virtual.Port()):
+		return undecided
+	case askedFor >= answerTime, askedFor >= leastWait && (!direct || client.Repeats > 1):
+		return unanswered
+	case direct:
+		return served
+	}
+
+	return waiting
+}
+
+// endOf returns how a connection went on after the server's first data.
+func endOf(s *lvs.Sample, now time.Time) outcome {
+	client, server := &s.FromClient, &s.FromServer
+	left := client.FIN || client.RST
+	followed := !left && !s.Left
+	gotData := later(client.AckedAt, server.SentAt)
+
+	switch {
+	case inTLSHandshake(client) && (left || server.FIN || server.RST):
+		return tlsBroken
+	case server.RST && !left:
+		return cutOff
+	case server.FIN, gotData.IsZero(): // a long upload has got none yet
+	case left && client.LastAt.Sub(gotData) >= leastPause, followed && now.Sub(client.LastAt) >= answerTime:
+		return silent
+	case followed && client.Bytes > client.FirstFlight && now.Sub(s.Began) < answerTime: // after a handshake or a login
+		return undecided
+	}
+
+	return served
 }
 
 // slowedByLoss reports whether a connection has lost three segments, and a tenth of all, and was
@@ -79,7 +139,7 @@ func progressOf(s *lvs.Sample, now time.Time) outcome {
 	left := client.FIN || client.RST
 	switch {
 	case server.Bytes > 0:
-		return answerOutcome(server)
+		return answerOutcome(s)
 	case direct && client.Acked > 1, client.Packets > longUpload:
 		return served
 	case (server.FIN || server.RST) && !client.FIN, direct && client.Acked == 1 && (left || now.Sub(asked) >= answerTime):
@@ -131,25 +191,21 @@ func lossOutcome(s *lvs.Sample, now time.Time) outcome {
 	return undecided
 }
 
-func answerOutcome(server *lvs.Side) outcome {
-	const tlsAlert = "\x15\x03"
-	switch http := server.Opening == "HTTP"; {
-	case http && strings.HasPrefix(server.Status, "5"):
+// answerOutcome returns what the first bytes of a server's answer show.
+func answerOutcome(s *lvs.Sample) outcome {
+	_, refuses := refusalOf(s)
+	switch status := httpStatus(&s.FromServer); {
+	case refuses:
+		return turnedAway
+	case strings.HasPrefix(status, "5"):
 		return serverError
-	case http && server.Status == "400", strings.HasPrefix(server.Opening, tlsAlert):
+	case status == "400":
 		return rejected
-	case http && strings.HasPrefix(server.Status, "4") && server.Status != "401" && server.Status != "407":
+	case strings.HasPrefix(status, "4") && status != "401" && status != "407":
 		return denied
 	}
 
 	return served
-}
-
-// needsAnswer reports whether a client has begun with HTTP or TLS. Other protocols may be one-way.
-func needsAnswer(client *lvs.Side) bool {
-	const tlsHandshake = "\x16\x03"
-	return strings.HasPrefix(client.Opening, tlsHandshake) ||
-		slices.Contains([]string{"GET ", "POST", "HEAD", "PUT ", "DELE", "OPTI", "PATC", "PRI "}, client.Opening)
 }
 
 // answeredLate reports whether the first answer has taken so long that its client counted as waiting.

@@ -27,7 +27,7 @@ func sides(client, server lvs.Side) exchange {
 
 // request returns a client's side after a GET, with the bytes that it has acknowledged.
 func request(acked uint32, edits ...func(*lvs.Side)) lvs.Side {
-	s := lvs.Side{SYNs: 1, ACK: true, Bytes: 80, Opening: "GET ", Acked: acked}
+	s := lvs.Side{SYNs: 1, ACK: true, Bytes: 80, FirstFlight: 80, Opening: "GET ", Acked: acked}
 	for _, edit := range edits {
 		edit(&s)
 	}
@@ -48,7 +48,7 @@ func repeats(n, size int) func(*lvs.Side) {
 }
 
 func answer(status string, edits ...func(*lvs.Side)) lvs.Side {
-	s := lvs.Side{SYNs: 1, ACK: true, Bytes: 300, Opening: "HTTP", Status: status}
+	s := lvs.Side{SYNs: 1, ACK: true, Bytes: 300, Opening: "HTTP/1.1 " + status}
 	for _, edit := range edits {
 		edit(&s)
 	}
@@ -70,7 +70,10 @@ func leavesAfter(d time.Duration, s exchange) exchange {
 
 // lasts returns an exchange whose client gets its last data after a time.
 func lasts(d time.Duration, s exchange) exchange {
-	return edited(s, func(c *lvs.Side, began time.Time) { c.AckedAt = began.Add(d) })
+	return edited(s, func(c *lvs.Side, began time.Time) {
+		c.AckedAt = began.Add(d)
+		c.LastAt = c.AckedAt
+	})
 }
 
 func losses(resent, gaps, packets int) func(*lvs.Side) {
@@ -94,10 +97,32 @@ var (
 	isWaiting  = sides(request(0), unseen)
 	isLossy    = lasts(slowAfter, sides(request(9000, losses(0, 3, 30)), unseen))
 	givesUp    = leavesAfter(leastWait, sides(request(0, fin), unseen))
+	isAnswered = lasts(0, sides(request(300, fin), unseen))
+
+	mute               = lvs.Side{SYNs: 1, ACK: true}
+	refusesCertificate = lasts(0, sides(overTLS(30, 1500, fin), unseen))
+	losesRequest       = edited(sides(request(0, fin, opening("")), unseen), func(c *lvs.Side, began time.Time) {
+		c.SentAt = time.Time{}
+		c.LastAt = began.Add(time.Second)
+	})
 )
 
+const (
+	hello      = "\x16\x03\x01"
+	mysqlError = "\x28\x01\x00\x00\xff\x6a\x04Host " // in a packet of 300 bytes
+)
+
+// overTLS returns a client's side that has sent some bytes after its hello.
+func overTLS(afterHello, acked uint32, edits ...func(*lvs.Side)) lvs.Side {
+	s := request(acked, edits...)
+	s.Opening = hello
+	s.FirstFlight = 500
+	s.Bytes = s.FirstFlight + afterHello
+	return s
+}
+
 func sampleOf(s exchange, client netip.Addr, began time.Time) lvs.Sample {
-	c := lvs.Sample{Client: netip.AddrPortFrom(client, 40000), Virtual: vip, Began: began}
+	c := lvs.Sample{Protocol: lvs.TCP, Client: netip.AddrPortFrom(client, 40000), Virtual: vip, Began: began}
 	c.FromClient, c.FromServer = s(began)
 	return c
 }
@@ -152,7 +177,7 @@ func TestOutcomeOf(t *testing.T) {
 		{"repeats its request twice", sides(request(0, repeats(2, 80)), unseen), young, undecided},
 		{"repeats its request", sides(request(0, repeats(3, 999)), unseen), young, stalled},
 		{"repeats its upload", sides(request(0, repeats(3, 1000)), unseen), young, tooLarge},
-		{"answered after repeats", edited(sides(request(300, repeats(3, 1448)), unseen), func(c *lvs.Side, at time.Time) { c.AckedAt = at.Add(1) }), old, served},
+		{"answered after repeats", edited(sides(request(300, repeats(3, 1448)), unseen), func(c *lvs.Side, at time.Time) { c.AckedAt = at.Add(1) }), young, served},
 		{"repeated answer", sides(request(0), answer("200", repeats(3, 300))), young, repliesLost},
 		{"repeated download", sides(request(299), answer("200", repeats(3, 1448))), young, tooLarge},
 		{"download after repeats", sides(request(300), answer("200", repeats(3, 1448))), young, served},
@@ -162,7 +187,25 @@ func TestOutcomeOf(t *testing.T) {
 		{"resets with only the end", sides(request(0, gap, rst), unseen), young, tooLarge},
 		{"status 503", sides(request(0), answer("503")), young, serverError},
 		{"status 400", sides(request(0), answer("400")), young, rejected},
-		{"TLS alert", sides(request(0), answer("", opening("\x15\x03\x01"))), young, rejected},
+		{"TLS alert", sides(request(0), answer("", opening("\x15\x03\x01"))), young, turnedAway},
+		{"no TLS in answer to TLS", sides(request(0, opening(hello)), answer("400")), young, turnedAway},
+		{"TLS in answer to TLS", sides(request(0, opening(hello)), answer("", opening(hello))), young, served},
+		{"MySQL's error", sides(mute, answer("", opening(mysqlError))), young, turnedAway},
+		{"MySQL's greeting", sides(mute, answer("", opening("\x28\x01\x00\x00\x0a11.4"))), young, served},
+		{"like MySQL's error, with another length", sides(mute, answer("", opening("\x27\x01\x00\x00\xff"))), young, served},
+		{"SMTP is closing", sides(mute, answer("", opening("421 4.3.2 Se"))), young, turnedAway},
+		{"Redis is full", sides(request(0, opening("*1\r\n")), answer("", opening("-ERR max num"))), young, turnedAway},
+		{"Redis lacks a command", sides(request(0, opening("*1\r\n")), answer("", opening("-ERR unknown"))), young, served},
+		{"the client refuses the certificate", refusesCertificate, young, tlsBroken},
+		{"the server closes in the handshake", sides(request(0, opening(hello)), answer("", opening(hello), fin)), young, tlsBroken},
+		{"a TLS handshake and nothing else", lasts(0, sides(overTLS(leastTLSFinish, 1500, fin), unseen)), young, served},
+		{"a request behind TLS, so far", lasts(0, sides(overTLS(200, 1500), unseen)), young, undecided},
+		{"the client leaves after a pause", leavesAfter(leastPause, isAnswered), old, silent},
+		{"the client leaves at once", leavesAfter(leastPause-1, isAnswered), old, served},
+		{"the client stays", lasts(0, isServed), old, silent},
+		{"the server ends a connection that was kept alive", lasts(0, sides(request(300), answer("200", fin))), old, served},
+		{"the server resets after its data", lasts(0, sides(request(300), answer("200", rst))), young, cutOff},
+		{"the request is lost before the director", losesRequest, young, stalled},
 		{"another protocol", sides(request(0), answer("500", opening("220 "))), young, served},
 	} {
 		began := time.Now()

@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/doctor/probe"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/internal/sys/sysctl"
 )
 
 // A network sends probes. A probe.Session is one.
@@ -33,6 +34,8 @@ type answers struct {
 	// forwarded is the outcome of a SYN like a client's. For DR and TUN it goes to the VIP. For NAT it comes from the
 	// VIP, if that is on another network, so that the reply takes the server's default route.
 	forwarded probe.Outcome
+	// viaDirector means that with DR its reply to another network has come to this host.
+	viaDirector bool
 }
 
 func answered(o probe.Outcome) bool { return o == probe.Accepted || o == probe.Refused }
@@ -215,6 +218,26 @@ func (f *Facts) mayHaveWideMask(s *server) bool {
 	return holdsIPv4VIP && unhealthy && f.Host.networkOf(s.to.Addr()).Prefix.Contains(s.vip.Addr())
 }
 
+// mayReplyViaDirector reports whether a DR server's clients could hang because this host is its gateway. IPv4 drops
+// packets that come from one of the host's own addresses.
+func (f *Facts) mayReplyViaDirector(s *server) bool {
+	vip := s.vip.Addr()
+	if s.forwarding != lvs.DirectRoute || !vip.Is4() || !f.Host.Holds(vip) {
+		return false
+	}
+
+	stuck := f.stuck(s)
+	return len(stuck) > 0 && (!f.watched || s.looksReal(stuck)) && !acceptsLocal(f.Host.routes[s.to.Addr()].device)
+}
+
+// acceptsLocal reports whether an interface takes packets from the host's own addresses.
+func acceptsLocal(device string) bool {
+	return slices.ContainsFunc([]string{"all", device}, func(name string) bool {
+		value, _ := sysctl.Get("net/ipv4/conf/" + name + "/accept_local") // the default is off
+		return value == "1"
+	})
+}
+
 // probeServers probes servers, and records the results.
 func (f *Facts) probeServers(ctx context.Context, n network, servers []*server) {
 	results := map[*server]*result{}
@@ -222,7 +245,7 @@ func (f *Facts) probeServers(ctx context.Context, n network, servers []*server) 
 		results[s] = &result{at: time.Now()}
 	}
 
-	type probes struct{ direct, forwarded, ping probe.SYN }
+	type probes struct{ direct, forwarded, ping, fromAfar probe.SYN }
 	sent := map[*server]probes{}
 	var all []probe.SYN
 	for s, hop := range f.resolveServers(ctx, n, results) {
@@ -235,8 +258,13 @@ func (f *Facts) probeServers(ctx context.Context, n network, servers []*server) 
 			continue
 		}
 
+		if f.mayReplyViaDirector(s) && p.forwarded.From.IsValid() {
+			p.fromAfar = p.forwarded
+			p.fromAfar.From = probe.Stranger
+		}
+
 		sent[s] = p
-		all = append(all, p.direct, p.forwarded, p.ping)
+		all = append(all, p.direct, p.forwarded, p.ping, p.fromAfar)
 	}
 
 	got := n.Knock(ctx, slices.DeleteFunc(all, func(p probe.SYN) bool { return p == probe.SYN{} }))
@@ -248,6 +276,7 @@ func (f *Facts) probeServers(ctx context.Context, n network, servers []*server) 
 		r := results[s]
 		r.direct = got[p.direct].Outcome
 		r.forwarded = f.outcome(s, p.forwarded, got[p.forwarded], n.Port())
+		r.viaDirector = got[p.fromAfar].Outcome == probe.Accepted
 		r.cutOff = got[p.ping].Outcome == probe.Silent && r.direct == probe.Silent && r.forwarded == probe.Silent
 	}
 

@@ -14,9 +14,16 @@ type sample struct {
 	*lvs.Sample
 	outcome outcome
 	regular bool // its client has got further before, so it is no scanner and not forged
+	// suspicion is a failure that healthy connections look like too, or undecided. It becomes
+	// the outcome if its server stands out.
+	suspicion outcome
+	standsOut bool
 }
 
 func (v sample) failed() bool { return v.outcome > served }
+
+// mayBeProvoked reports whether a healthy server would fail a client like this, such as one with an old version of TLS.
+func (v sample) mayBeProvoked() bool { return v.outcome == turnedAway || v.outcome == tlsBroken }
 
 // A clientKey is a client's address at one port of a VIP.
 type clientKey struct {
@@ -29,25 +36,31 @@ type clientHistory struct{ connected, served time.Time }
 
 // traits are what all samples of a service show of its protocol.
 type traits struct {
-	greets bool // its server speaks first
-	polls  bool // its answers can take long
-	web    bool // its clients begin with HTTP or TLS
+	answers bool // it has served a sample
+	greets  bool // its server speaks first
+	polls   bool // its answers can take long
 }
 
-// greetingPorts are the ports of FTP, SSH, SMTP, POP3, IMAP, submission and MySQL, whose servers speak first.
-var greetingPorts = []uint16{21, 22, 25, 110, 143, 587, 3306}
+// An entrance is where clients reach a service.
+type entrance struct {
+	protocol lvs.Protocol
+	vip      netip.AddrPort
+}
 
 // traitsOf returns the traits of each VIP and port that has served a sample.
-func traitsOf(samples []lvs.Sample, now time.Time) map[netip.AddrPort]traits {
-	all := map[netip.AddrPort]traits{}
+func traitsOf(samples []lvs.Sample, now time.Time) map[entrance]traits {
+	all := map[entrance]traits{}
 	for i := range samples {
-		if c := &samples[i]; outcomeOf(c, now) == served {
-			h := all[c.Virtual]
-			all[c.Virtual] = traits{
-				greets: h.greets || c.FromClient.Greeted,
-				polls:  h.polls || answeredLate(c),
-				web:    h.web || needsAnswer(&c.FromClient),
-			}
+		c := &samples[i]
+		if o := outcomeOf(c, now); o != served && o != silent {
+			continue
+		}
+
+		at := entrance{c.Protocol, c.Virtual}
+		all[at] = traits{
+			answers: true,
+			greets:  all[at].greets || c.FromClient.Greeted,
+			polls:   all[at].polls || answeredLate(c),
 		}
 	}
 
@@ -80,18 +93,18 @@ func (f *Facts) readSamples() error {
 	for i := range samples {
 		c := &samples[i]
 		s := f.serverOf(&lvs.Connection{
-			Protocol:    lvs.TCP,
+			Protocol:    c.Protocol,
 			Virtual:     c.Virtual,
 			Destination: c.Destination,
 			Forwarding:  c.Forwarding,
 		}, byPath)
-		if s == nil || s.service == nil || f.Senders[c.Client.Addr()] {
+		if s == nil || s.service == nil || f.Senders[c.Client.Addr()] || c.Protocol == lvs.UDP && !f.remote(s) {
 			continue
 		}
 
 		who := clientKey{c.Client.Addr(), c.Virtual}
 		known := f.known[who]
-		v := s.weigh(sample{Sample: c, outcome: outcomeOf(c, now)}, known, traits[c.Virtual])
+		v := s.weigh(sample{Sample: c, outcome: outcomeOf(c, now)}, known, traits[entrance{c.Protocol, c.Virtual}])
 
 		if c.FromClient.ACK && (c.FromClient.SYNs > 0 || c.FromServer.SYNs > 0) {
 			known.connected = c.Began
@@ -107,50 +120,67 @@ func (f *Facts) readSamples() error {
 		}
 
 		f.known[who] = known
-		if now.Sub(c.Began) < recently && c.Began.After(s.joined) {
+		if now.Sub(c.Began) < comparedFor && c.Began.After(s.joined) {
 			f.sampled[s] = append(f.sampled[s], v)
 		}
+	}
+
+	f.compareServers(now)
+	for s, all := range f.sampled {
+		f.sampled[s] = slices.DeleteFunc(all, func(v sample) bool { return now.Sub(v.Began) >= recently })
 	}
 
 	return nil
 }
 
-// weigh sets v.regular, and drops a failure that says nothing about the server.
+// weigh sets v.regular and v.suspicion, and drops a failure that says nothing about the server.
 func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 	client := &v.FromClient
 	counts := true
 	v.regular = !known.served.IsZero()
-	switch v.outcome {
-	case rejected: // some requests are simply bad
-		if s.service.Flags&lvs.ProxyProtocol == 0 {
-			v.outcome = served
-		}
+	if v.outcome == rejected && s.service.Flags&lvs.ProxyProtocol == 0 { // some requests are simply bad
+		v.outcome = denied
+	}
 
+	switch v.outcome {
 	case unfinished, stuck, refused, repliesLost:
 		v.regular = !known.connected.IsZero() && !client.BareSYN
 		onePort := s.service.Mark == 0 && s.vip.Port() != 0
 		mayBeForged := client.BareSYN || v.outcome == unfinished && v.FromServer.SYNs != 0
 		counts = v.regular || onePort && !mayBeForged
 
-	case closedEmpty, stalled, waiting:
-		switch {
-		case client.Bytes > 0:
-			counts = v.regular || needsAnswer(client)
-		case !h.greets && !slices.Contains(greetingPorts, v.Virtual.Port()): // a browser's spare connection, unless all are like it
-			counts = h.web && v.regular && (!client.FIN || client.Acked == 0)
+	case closedEmpty: // a server that closes at once does not wait for a request
+		closedAt := later(v.FromServer.LastAt, client.AckedAt)
+		counts = v.expectsAnswer(h) || v.regular && client.Bytes == 0 && closedAt.Sub(v.Began) < leastWait
+
+	case stalled:
+		counts = v.expectsAnswer(h)
+		if h.polls { // a visitor who moves on ends a long poll
 			v.outcome = waiting
 		}
 
-		counts = counts && (v.outcome != waiting || !h.polls)
+	case waiting: // until a service has answered, nobody knows how long it takes
+		prompt := h.answers && !h.polls
+		counts = prompt && v.expectsAnswer(h)
+		if counts || prompt && v.Protocol == lvs.UDP {
+			v.suspicion = waiting
+		}
+
+	case unanswered:
+		counts = h.answers || slices.Contains(answeredUDP, v.Virtual.Port())
 
 	case aborted:
-		counts = v.regular && needsAnswer(client)
+		counts = v.regular && needsAnswer(v.Sample)
 		v.outcome = stalled
 
 	case denied: // a scanner asks for pages that don't exist
 		counts = v.regular
 
-	case undecided, served, tooLarge, serverError, lossy:
+	case silent, cutOff: // a connection that is kept alive ends like this too
+		v.suspicion = v.outcome
+		v.outcome = served
+
+	case undecided, served, tooLarge, rejected, serverError, lossy, turnedAway, tlsBroken:
 	}
 
 	if !counts {
@@ -158,4 +188,18 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 	}
 
 	return v
+}
+
+// expectsAnswer reports whether the client waits for data. A connection that has asked nothing,
+// such as a browser's spare one, waits only for a greeting.
+func (v sample) expectsAnswer(h traits) bool {
+	client := &v.FromClient
+	switch {
+	case v.Protocol == lvs.UDP:
+		return needsAnswer(v.Sample) || v.regular && v.Virtual.Port() != dnsPort && slices.Contains(answeredUDP, v.Virtual.Port())
+	case client.Bytes == 0:
+		return h.greets || slices.Contains(greetingPorts, v.Virtual.Port())
+	}
+
+	return v.regular || needsAnswer(v.Sample) || h.answers && client.Opening == "" && client.SentAt.IsZero()
 }

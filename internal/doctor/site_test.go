@@ -23,6 +23,7 @@ type machine struct {
 	mac  probe.MAC
 
 	off, lacksVIP, answersARP, wideMask, ownAddressOnly, noRouteBack, noTunnel bool
+	viaDirector                                                                bool // its gateway is the director
 	closed                                                                     bool // no program listens
 	ignoresLocal                                                               bool // its firewall drops what comes from FULLNAT's local addresses
 	silent                                                                     bool // it answers only ARP
@@ -31,7 +32,7 @@ type machine struct {
 
 // works reports whether the machine finishes a far client's handshake.
 func (m *machine) works() bool {
-	return !m.off && !m.lacksVIP && !m.ownAddressOnly && !m.noRouteBack && !m.noTunnel
+	return !m.off && !m.lacksVIP && !m.ownAddressOnly && !m.noRouteBack && !m.noTunnel && !m.viaDirector
 }
 
 // A site simulates a director with one service, its network and its clients. It is a Source and a network.
@@ -205,7 +206,8 @@ func (s *site) Knock(_ context.Context, syns []probe.SYN) map[probe.SYN]probe.An
 		switch toVIP := p.To.Addr() == vip.Addr(); {
 		case toVIP && m.noTunnel:
 			a.Outcome = probe.NoTunnel
-		case m.silent, toVIP && (m.lacksVIP || m.ignoresDirector), p.From == vip.Addr() && m.noRouteBack:
+		case m.silent, toVIP && (m.lacksVIP || m.ignoresDirector), p.From == vip.Addr() && m.noRouteBack,
+			p.From == probe.Stranger && !m.viaDirector:
 			a = probe.Answer{Outcome: probe.Silent}
 			wait = 1200 * time.Millisecond
 		case m.closed, toVIP && m.ownAddressOnly, s.Services[0].Protocol == lvs.UDP:

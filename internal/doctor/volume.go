@@ -30,11 +30,16 @@ func (a *arrivals) countVolume(s *server, now time.Time) {
 	paused := now.Sub(a.last) >= leastSilence && a.volume.fellAt.IsZero()
 	if a.steady.IsZero() || paused || a.stopped(now) || 5*halfOpen > entries {
 		a.volume = volume{}
+		a.packetVolume = volume{}
 		return
 	}
 
 	a.volume.count(a.opened.byClients, now)
+	a.packetVolume.count(s.service.Stats.InPkts, now)
 }
+
+// fell reports whether new connections and packets have both fallen. Pools that have filled need no new connections.
+func (a *arrivals) fell() bool { return !a.volume.fellAt.IsZero() && !a.packetVolume.fellAt.IsZero() }
 
 // opened counts the connections that a service's clients have opened, without the connections of client_check.
 type opened struct {
@@ -63,7 +68,7 @@ func (o *opened) count(all uint64, checks []netip.AddrPort) {
 	o.checks = checks
 }
 
-// A volume compares a service's rate of new connections with the lowest of the last hour. A service whose load often
+// A volume compares a service's rate of new connections, or of packets, with the lowest of the last hour. A service whose load often
 // drops has a low minimum, so only an unusual fall is a finding.
 type volume struct {
 	readings []reading  // of the last half minute, oldest first
@@ -78,6 +83,10 @@ func (v *volume) usual() float64 { return min(v.least[0], v.least[1]) }
 
 // count notes a poll's counter of connections.
 func (v *volume) count(conns uint64, now time.Time) {
+	if n := len(v.readings); n > 0 && conns < v.readings[n-1].conns { // after ipvsadm -Z
+		*v = volume{}
+	}
+
 	current := reading{now, conns}
 	if n := len(v.readings); n == 0 {
 		v.readings = []reading{current}

@@ -25,6 +25,7 @@ var holds = map[status.Code]time.Duration{
 	problem.VIPDuplicate:        3 * time.Second,
 	problem.VRRPFiltered:        time.Second,
 	problem.ServerNoReturnRoute: 2 * time.Second,
+	problem.DirectorIsGateway:   2 * time.Second,
 	problem.MarkUnset:           3 * time.Second,
 	problem.SNATIgnored:         3 * time.Second,
 	problem.TrackScriptFailing:  5 * time.Second,
@@ -212,7 +213,6 @@ func (w *Watch) recall(f *Facts, noProbes bool) {
 		if !f.vips[s.vip.Addr()].standby {
 			histories[s.path] = h
 			s.countReplies(f.At)
-			s.countUDP(f.At)
 			s.countConnections(f.At)
 		}
 	}

@@ -132,6 +132,7 @@ func TestWatchNamesTheCause(t *testing.T) {
 		{"gateway", nat, noRouteBack, clients, "nat_gateway 198.51.100.12"},
 		{"gateway with one network", oneNetwork, noRouteBack, clients, "nat_gateway 192.0.2.12"},
 		{"client beside the servers", nat, idle, from(netip.MustParseAddr("198.51.100.50")), "nat_client_on_server_network"},
+		{"the director is the gateway", dr, second(func(m *machine) { m.viaDirector = true }), clients, "director_is_gateway 192.0.2.12"},
 		{"client on the director", dr, idle, from(vip.Addr()), "client_on_director"},
 		{"no tunnel end", tun, second(func(m *machine) { m.noTunnel = true }), clients, "tunnel_no_end 198.51.100.12"},
 		{"silent tunnel", tun, lacksVIP, clients, "tunnel_silent 198.51.100.12"},

@@ -26,6 +26,9 @@ const (
 	ProxyProtocolRejected status.Code = "proxy_protocol_rejected"
 	ClientsClosed         status.Code = "clients_closed"
 	ClientsStalled        status.Code = "clients_stalled"
+	ClientsTurnedAway     status.Code = "clients_turned_away"
+	TLSHandshakesFail     status.Code = "tls_handshakes_fail"
+	ClientsCutOff         status.Code = "clients_cut_off"
 	ServerErrors          status.Code = "server_errors"
 	ClientFails           status.Code = "client_fails"
 )
@@ -79,13 +82,25 @@ var clientOutcomes = []Kind{{
 	Text{"Connections to $service are closed without data by $server", "the program fails or turns these clients away, or a server's firewall resets them", `read the program's log on $machine, and run "$check" there`},
 	Text{"$service 的连接被 $server 关闭，没有返回任何数据", "它的程序出错或拒绝了这些客户端，或者连接被它的防火墙重置", `请查看 $machine 上的程序日志，并在该机运行 "$check"`},
 }, {
+	ClientsTurnedAway, status.Critical, AnyDirector,
+	Text{"Clients of $service are turned away by $server", "the program does not allow these clients or is overloaded, or port $port belongs to another program or protocol", `read the program's log on $machine, and compare "ss -ltunp" there with the port $port`},
+	Text{"$service 的客户端被 $server 的程序拒绝", "程序不允许这些客户端访问或已过载，或者 $port 端口上是别的程序或协议", `请查看 $machine 上的程序日志，并在该机运行 "ss -ltunp" 核对 $port 端口`},
+}, {
+	TLSHandshakesFail, status.Critical, AnyDirector,
+	Text{"TLS handshakes of $service break off at $server", "clients refuse the certificate, the server wants one from them, or port $port does not speak TLS", `run "openssl s_client -connect $peer" on $director, and read the program's log on $machine`},
+	Text{"$service 在 $server 上的 TLS 握手中断", "客户端不接受它的证书，或者服务器要求客户端证书，或者 $port 端口不是 TLS", `请在 $director 上运行 "openssl s_client -connect $peer"，并查看 $machine 上的程序日志`},
+}, {
+	ClientsCutOff, status.Critical, AnyDirector,
+	Text{"Connections to $service are reset by $server, unlike the other servers'", "the program crashes or gives up, or the server's firewall resets them", `read the program's log on $machine, and run "$check" there`},
+	Text{"$service 的连接被 $server 重置，其他服务器没有这种情况", "程序崩溃或中途放弃，或者连接被它的防火墙重置", `请查看 $machine 上的程序日志，并在该机运行 "$check"`},
+}, {
 	ClientsStalled, status.Critical, AnyDirector,
 	Text{"Clients of $service get no answer from $server", "the program hangs, resets them or holds long polls, a firewall on a server or on the router $router drops data, or a link's MTU is too small", `run "ss -tni sport = :$port" on $machine: a full Recv-Q points to the program, and retransmissions to the network`},
 	Text{"$service 的客户端收不到 $server 的响应", "程序卡住、重置了连接或在处理长轮询，或者它或路由器 $router 上的防火墙丢弃了数据，或者某段链路的 MTU 太小", `请在 $machine 上运行 "ss -tni sport = :$port"：Recv-Q 堆积说明问题在程序，重传说明问题在网络`},
 }, {
 	UDPUnanswered, status.Critical, AnyDirector,
-	Text{"$server does not reply to the UDP clients of $service", "its program is down or ignores them, its firewall drops them, or its replies don't pass the director", `run "tcpdump -n udp port $port" on $machine`},
-	Text{"$server 不响应 $service 的 UDP 客户端", "它的程序已停止或不予响应，或者报文被它的防火墙丢弃，或者响应没有经过调度器", `请在 $machine 上运行 "tcpdump -n udp port $port"`},
+	Text{"UDP clients of $service get no reply from $server", "its program is down, ignores them or replies from another address, a firewall drops the packets or their fragments, or the replies take a wrong route", `run "tcpdump -n udp port $port" on $machine`},
+	Text{"$service 的 UDP 客户端收不到 $server 的响应", "它的程序已停止、不予响应或用了别的源地址，或者报文或其分片被防火墙丢弃，或者响应走错了路由", `请在 $machine 上运行 "tcpdump -n udp port $port"`},
 }, {
 	ServerErrors, status.Critical, AnyDirector,
 	Text{"Clients of $service get HTTP errors from $server", "the program fails, or something that it needs is broken or missing", "read the program's log on $machine"},
@@ -137,7 +152,7 @@ var _ = withCauses(map[status.Code][]Cause{
 	PacketsLost:           {"link", CauseServerFirewall, CauseDirector, CauseRouter, CauseClient},
 	NoServerAccepts:       {"threshold", "no_fallback"},
 	ConnectionsExpire:     {"timeout", "server_removed"},
-	UDPUnanswered:         {CauseApplication, CauseServerFirewall, CauseServerRoute},
+	UDPUnanswered:         {CauseApplication, CauseServerFirewall, CauseServerRoute, CauseRouter},
 	ServersCutOff:         {CauseDirector, CauseRouter, CauseServerOff},
 	ServiceChanged:        {"setting", "server_setup"},
 	ClientsRefused:        {CauseServerFirewall, CauseNoListener},
@@ -147,6 +162,9 @@ var _ = withCauses(map[status.Code][]Cause{
 	ProxyProtocolRejected: {"proxy_protocol", CauseApplication},
 	ClientsClosed:         {CauseApplication, CauseServerFirewall},
 	ClientsStalled:        {CauseApplication, CauseServerFirewall, CauseRouter, CauseMTU},
+	ClientsTurnedAway:     {CauseApplication, "server_port"},
+	TLSHandshakesFail:     {"certificate", CauseApplication, "server_port"},
+	ClientsCutOff:         {CauseApplication, CauseServerFirewall},
 	ServerErrors:          {CauseApplication, "dependency"},
 	ClientFails:           {CauseClient, CauseServerFirewall, CauseRouter},
 })
@@ -162,7 +180,7 @@ var _ = withEvidence(map[status.Code]Evidence{
 	DirectorDrops:         {"the counter $counter grows, and $count connections repeat their packets", "计数器 $counter 在增长，$count 个连接在重发报文"},
 	NoServerAccepts:       {"the scheduler finds no server for $count connections", "调度算法没有为 $count 个连接找到服务器"},
 	ConnectionsExpire:     {"$count sampled connections go on without an entry", "$count 个抽样连接在表项消失后仍在发送报文"},
-	UDPUnanswered:         {"requests keep leaving the director, and no reply comes back", "请求持续从调度器发出，却没有响应返回"},
+	UDPUnanswered:         sampled("their questions leave the director, and are repeated or get no reply", "请求已从调度器发出，但被重发或没有得到响应"),
 	ServersCutOff:         {"no check gets an answer from its $count servers, and $way", "$count 台服务器的健康检查都没有响应；$way"},
 	ServiceChanged:        {"$before became $after", "$before 改成了 $after"},
 	ClientsRefused:        sampled("their SYNs reach the server, which resets them", "SYN 到达服务器后被重置"),
@@ -172,7 +190,10 @@ var _ = withEvidence(map[status.Code]Evidence{
 	PacketsLost:           sampled("data gets through, but late, because a tenth or more has to be sent again", "数据能送达，但至少十分之一需要重传，因而很慢"),
 	ProxyProtocolRejected: sampled("handshakes finish, and the server closes or answers with an error", "握手能完成，随后服务器关闭连接或返回错误"),
 	ClientsClosed:         sampled("handshakes finish, and the server closes before it sends a byte", "握手能完成，但服务器没发任何数据就关闭了连接"),
-	ClientsStalled:        sampled("handshakes finish, and the server sends no data", "握手能完成，但服务器没有发送数据"),
+	ClientsStalled:        sampled("they connect, and then wait or give up $stage", "连接能建立，但客户端在${stage}一直等待或放弃"),
+	ClientsTurnedAway:     sampled("the first answer is $answer", "第一个响应是 $answer"),
+	TLSHandshakesFail:     sampled("the server answers the hello, and the connection ends in the TLS handshake", "服务器响应了 ClientHello，但连接在 TLS 握手期间结束"),
+	ClientsCutOff:         sampled("the reset comes $stage", "重置发生在$stage"),
 	ServerErrors:          sampled("the answer has the status $status", "响应的状态码是 $status"),
 	ClientFails:           sampled("no other client fails", "其他客户端都没有失败"),
 })

@@ -2,6 +2,7 @@ package problem
 
 import (
 	"cmp"
+	"maps"
 	"os"
 	"strings"
 	"time"
@@ -18,6 +19,15 @@ const InChinese = "_zh"
 // Tentative is the name of a value that lowers a critical problem to a warning, because no client is known to suffer.
 const Tentative = "tentative"
 
+// Slight is the name of a value that lowers any problem to a notice, because a healthy site may show it too.
+const Slight = "slight"
+
+// defaults has the values that some who report a code leave out, such as a director of an earlier version.
+var defaults = map[status.Code]status.Values{
+	ServerDisabled: {"state": "disabled", "state" + InChinese: "停用"}, // only a drain sets it
+	ClientsStalled: {"stage": "before the server's first byte", "stage" + InChinese: "服务器发出第一个字节之前"},
+}
+
 // Describe returns the problem for a code, with the templates of both languages filled with the sanitized values. An
 // unknown code becomes a warning that shows only the code. The values "command" and "machine" also fill the fields of
 // those names, "command" only if the cause is proven.
@@ -29,10 +39,7 @@ func Describe(code status.Code, since time.Time, values status.Values) status.Pr
 	}
 
 	clean := status.Values{}
-	if code == ServerDisabled && values["state"] == "" { // only a drain sets it
-		clean["state"] = "disabled"
-		clean["state"+InChinese] = "停用"
-	}
+	maps.Copy(clean, defaults[code])
 
 	for name, value := range values {
 		clean[name] = OneLine(value)
@@ -60,6 +67,9 @@ func Describe(code status.Code, since time.Time, values status.Values) status.Pr
 	}
 	if clean[Tentative] != "" && p.Level == status.Critical {
 		p.Level = status.Warning
+	}
+	if clean[Slight] != "" {
+		p.Level = status.Notice
 	}
 	if p.Causes == nil {
 		p.Command = clean["command"]

@@ -1,6 +1,9 @@
 package status
 
-import "time"
+import (
+	"slices"
+	"time"
+)
 
 // A Verdict summarizes the health of the cluster.
 type Verdict struct {
@@ -22,6 +25,12 @@ const (
 	Warning  Level = "warning"  // clients are served, but somebody should act
 	Critical Level = "critical" // clients are affected
 )
+
+// IsWorseThan reports whether l is worse than another level. The empty level is the best.
+func (l Level) IsWorseThan(other Level) bool {
+	order := []Level{OK, Notice, Warning, Critical}
+	return slices.Index(order, l) > slices.Index(order, other)
+}
 
 // A Problem is one entry in a verdict. Its code and values are enough to describe it in another language.
 type Problem struct {

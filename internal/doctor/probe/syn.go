@@ -20,7 +20,7 @@ import (
 type SYN struct {
 	Link    int // the index of the outgoing interface
 	NextHop MAC
-	From    netip.Addr // an address of this host
+	From    netip.Addr // an address of this host, or Stranger
 	To      netip.AddrPort
 	ToVIP   bool
 	Ping    bool   // send an ICMP echo request instead; its reply counts as Accepted

@@ -1,0 +1,150 @@
+package doctor
+
+import (
+	"flag"
+	"math"
+	"math/rand/v2"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/test/tier"
+)
+
+var weekSeed = flag.Uint64("week-seed", 1, "draws the traffic of TestSlowWeek")
+
+func TestOnlyACrowdIsMissed(t *testing.T) {
+	t.Parallel()
+
+	page := each(anywhere(isAnswered))
+	for _, row := range []struct {
+		name          string
+		clients       int
+		before, after float64 // visits a second
+		lasts         time.Duration
+		want          []string
+	}{
+		{"a crowd is gone", 40, 5, 0, 11 * time.Minute, []string{"warning traffic_stopped"}},
+		{"most of a crowd is gone", 40, 20, 2, 11 * time.Minute, []string{"warning traffic_fell"}},
+		{"a batch of many ends", 40, 5, 0, 9 * time.Minute, nil},
+		{"a long job of a few ends", 5, 5, 0, 11 * time.Minute, nil},
+		{"a trickle ends", 40, 1, 0, 11 * time.Minute, nil},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			v := newVisitors(t, dr())
+			v.clients = row.clients
+			v.come(row.before, row.lasts, page)
+
+			if diff := cmp.Diff(row.want, v.come(row.after, 3*time.Minute, page)); diff != "" {
+				t.Errorf("%s (-want +got):\n%s", row.name, diff)
+			}
+		})
+	}
+}
+
+func TestLessTrafficBesideAFailingCheck(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := newVisitors(t, dr())
+		v.come(5, 20*time.Second, each(anywhere(isAnswered)))
+
+		failing := status.ServerStatus{
+			Address: v.Services[0].Destinations[1].Addr, Forwarding: "Route", Alive: true, Checks: []status.CheckStatus{{Failures: 1}},
+		}
+		v.Pools = []status.VirtualStatus{{Service: []string{"tcp/" + vip.String()}, Servers: []status.ServerStatus{failing}}}
+
+		if v.come(0, 15*time.Second, nil); wordsOf(v.latest) != "warning traffic_stopped" {
+			t.Errorf("got %q", wordsOf(v.latest))
+		}
+	})
+}
+
+func TestFullPoolsAreNoFall(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		w := s.watch()
+		commands := func(s *site) { s.Services[0].Stats.InPkts += 60 }
+		fills := func(s *site) {
+			for range 5 {
+				from(farAway)(s)
+			}
+			commands(s)
+		}
+
+		run(t, w, s, fills, 30*time.Second, false)
+		if during, _ := run(t, w, s, commands, 40*time.Second, false); len(during) > 0 {
+			t.Errorf("reported %q", during)
+		}
+	})
+}
+
+// TestSlowWeek replays a week of a healthy site in each of three sizes. It must raise no warning.
+func TestSlowWeek(t *testing.T) {
+	tier.Slow(t)
+
+	for name, peak := range map[string]float64{"tiny": 0.05, "small": 1, "busy": 8} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) { replayWeek(t, peak) })
+		})
+	}
+}
+
+// replayWeek has days with up to about peak visits a second, nights with few or none, and a quiet weekend. The rate
+// also wanders from minute to minute, and jumps when a campaign or a job begins or ends.
+func replayWeek(t *testing.T, peak float64) {
+	const minutesOfDay = 24 * 60
+	v := newVisitors(t, dr())
+	v.Rand = rand.New(rand.NewPCG(*weekSeed, uint64(100*peak)))
+	mood, campaign := 0.0, 0.0
+
+	for minute := range 7 * minutesOfDay {
+		day, hour := minute/minutesOfDay, float64(minute%minutesOfDay)/60
+		daylight := math.Pow(0.5-0.5*math.Cos(2*math.Pi*(hour-3)/24), 2)
+		if day >= 5 {
+			daylight /= 3
+		}
+
+		mood = 0.95*mood + 0.1*v.NormFloat64()
+		campaign *= 0.95
+		if v.IntN(minutesOfDay) == 0 {
+			campaign = 2
+		}
+
+		rate := peak * daylight * (math.Exp(mood) + campaign)
+		v.clients = 200
+		if hour >= 2 && hour < 2.5 { // a job of three machines
+			rate = 6
+			v.clients = 3
+		}
+
+		if changes := v.come(rate, time.Minute, v.healthyVisit); len(changes) > 0 {
+			t.Fatalf("seed %d, day %d at %.2f h, with %.2f visits a second: %q", *weekSeed, day, hour, rate, changes)
+		}
+	}
+}
+
+// healthyVisit draws what clients do at a site that works.
+func (v *visitors) healthyVisit() visit {
+	page := anywhere(isAnswered)
+	switch n := v.IntN(100); {
+	case n < 15:
+		return visit{page, anywhere(sides(mute, unseen))} // a spare connection
+	case n < 25:
+		return visit{page, anywhere(isWaiting)} // a long poll, whose answer no sample sees
+	case n < 45:
+		return visit{anywhere(keptAlive)}
+	case n < 47:
+		return visit{anywhere(givesUp)}
+	case n < 48:
+		return visit{anywhere(isStuck)} // it has lost its network
+	case n < 52:
+		return visit{anywhere(isForged)}
+	case n < 54:
+		return visit{anywhere(refusesCertificate)}
+	}
+
+	return visit{page}
+}

@@ -1,0 +1,66 @@
+package doctor
+
+import (
+	"slices"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon/status"
+)
+
+// findingMemory is how long a finding outlasts its last evidence, unless clients are served again.
+const findingMemory = time.Minute
+
+// A finding is a problem that sampled connections have shown at one server, or at several that share it.
+type finding struct {
+	status.Problem
+	servers   int
+	foundAt   time.Time // in these words
+	failingAt time.Time // in any words
+}
+
+// steadyFindings returns the problems of a service's servers. The samples of one fault differ from second to second,
+// so a finding keeps its words while they still fit, and ends only when clients are served again.
+func (f *Facts) steadyFindings(servers []*server) (problems []status.Problem) {
+	fresh := f.findingsOf(servers)
+	for _, s := range servers {
+		s.finding = f.nextFinding(s, fresh[s])
+		if s.finding == nil {
+			continue
+		}
+
+		if !slices.ContainsFunc(problems, func(p status.Problem) bool { return p.What == s.finding.What }) {
+			problems = append(problems, s.finding.Problem)
+		}
+	}
+
+	return problems
+}
+
+// nextFinding returns a server's finding after this poll. fresh is what its current samples show, or nil.
+func (f *Facts) nextFinding(s *server, fresh *finding) *finding {
+	old := s.finding
+	if old == nil || fresh != nil && fresh.replaces(old) {
+		return fresh
+	}
+
+	t := tallyOf(f.sampled[s])
+	noneServed := !slices.ContainsFunc(f.sampled[s], func(v sample) bool { return v.outcome == served })
+	switch {
+	case !s.judgedBySamples():
+		return nil
+	case fresh != nil, len(t.failures) > 0 && noneServed:
+		old.failingAt = f.At
+	case len(t.failures) == 0 && !noneServed, len(t.failures) > 0 && t.recovered(), f.At.Sub(old.failingAt) >= findingMemory:
+		return nil
+	}
+
+	return old
+}
+
+// replaces reports whether a fresh finding says more than an old one, or the old one is out of date.
+func (fresh *finding) replaces(old *finding) bool {
+	return fresh.What == old.What && fresh.Level == old.Level ||
+		fresh.Level.IsWorseThan(old.Level) ||
+		fresh.servers > old.servers ||
+		fresh.foundAt.Sub(old.foundAt) >= recently
+}

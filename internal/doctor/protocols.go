@@ -1,0 +1,116 @@
+package doctor
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/drover-lvs/drover/internal/lvs"
+)
+
+// The first bytes of TLS records.
+const (
+	tlsAlert     = "\x15\x03"
+	tlsHandshake = "\x16\x03"
+)
+
+// leastTLSFinish is how many bytes a client needs after its hello to finish a TLS handshake. An alert is shorter.
+const leastTLSFinish = 48
+
+const dnsPort = 53
+
+var (
+	// greetingPorts are the ports of FTP, SSH, SMTP, POP3, IMAP, submission and MySQL, whose servers speak first.
+	greetingPorts = []uint16{21, 22, 25, 110, 143, 587, 3306}
+	// answeredUDP are the ports of UDP services whose clients need replies: DNS, NTP, SNMP, QUIC, IKE,
+	// OpenVPN, RADIUS, STUN and SIP.
+	answeredUDP = []uint16{dnsPort, 123, 161, 443, 500, 1194, 1812, 1813, 3478, 4500, 5060}
+	// numberedUDP are the ports of DNS and RADIUS. Each question begins with a number of its own, so
+	// a client repeats those bytes only if it has got no answer.
+	numberedUDP = []uint16{dnsPort, 1812, 1813}
+
+	httpMethods = []string{"GET ", "POST", "HEAD", "PUT ", "DELE", "OPTI", "PATC", "PRI "}
+	// refusals are the first words with which SMTP, FTP, IMAP, POP3 and Redis turn a client away.
+	refusals = []string{
+		"421 ", "421-", "554 ", "554-", "* BYE", "-ERR [",
+		"-ERR max", "-DENIED", "-LOADING", "-MASTERDOWN", "-BUSY ", "-CLUSTERDOWN",
+	}
+)
+
+func beginsWith(side *lvs.Side, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(side.Opening, prefix) })
+}
+
+// byteAt returns one of a side's first bytes. An opening leaves out the zeros at its end.
+func byteAt(side *lvs.Side, i int) byte {
+	if i >= len(side.Opening) {
+		return 0
+	}
+	return side.Opening[i]
+}
+
+// needsAnswer reports whether a client has begun with HTTP, TLS or a DNS query. Other protocols may be one-way.
+func needsAnswer(s *lvs.Sample) bool {
+	client := &s.FromClient
+	if s.Protocol != lvs.UDP {
+		return beginsWith(client, tlsHandshake) || beginsWith(client, httpMethods...)
+	}
+
+	const responseAndOpcode = 0xf8
+	oneQuestion := byteAt(client, 4) == 0 && byteAt(client, 5) == 1
+	return s.Virtual.Port() == dnsPort && byteAt(client, 2)&responseAndOpcode == 0 && oneQuestion
+}
+
+// inTLSHandshake reports whether a client has begun a TLS handshake, and has not finished it.
+func inTLSHandshake(client *lvs.Side) bool {
+	return beginsWith(client, tlsHandshake) && (client.Acked == 0 || client.Bytes-client.FirstFlight < leastTLSFinish)
+}
+
+// httpStatus returns the status of a server's HTTP response, or "".
+func httpStatus(server *lvs.Side) string {
+	const at = len("HTTP/1.1 ")
+	if !beginsWith(server, "HTTP") || len(server.Opening) <= at {
+		return ""
+	}
+	return server.Opening[at:]
+}
+
+// refusalOf describes a server's first answer, if that is its protocol's way to turn a client away.
+func refusalOf(s *lvs.Sample) (refusal phrase, refuses bool) {
+	client, server := &s.FromClient, &s.FromServer
+	switch {
+	case s.Protocol == lvs.UDP:
+		return dnsRefusal(s)
+	case server.Opening == "":
+		return phrase{}, false
+	case beginsWith(server, tlsAlert):
+		return phrase{"a TLS alert", "TLS 告警"}, true
+	case beginsWith(client, tlsHandshake) && !beginsWith(server, tlsHandshake):
+		return phrase{"no TLS, although the client has begun with TLS", "非 TLS 数据，而客户端用的是 TLS"}, true
+	case client.FirstFlight == 0 && isMySQLError(server):
+		return phrase{"an error of MySQL in place of its greeting", "MySQL 的错误包，而不是握手包"}, true
+	}
+
+	for _, words := range refusals {
+		if beginsWith(server, words) {
+			quoted := `"` + strings.TrimRight(words, " -[") + `"`
+			return phrase{quoted, quoted}, true
+		}
+	}
+
+	return phrase{}, false
+}
+
+// isMySQLError reports whether a server has begun with a short packet number 0 of the type ERR.
+func isMySQLError(server *lvs.Side) bool {
+	const header, typeERR = 4, 0xff
+	length := uint32(byteAt(server, 0)) | uint32(byteAt(server, 1))<<8
+	return server.Bytes == header+length && byteAt(server, 2) == 0 && byteAt(server, 3) == 0 && byteAt(server, header) == typeERR
+}
+
+func dnsRefusal(s *lvs.Sample) (refusal phrase, refuses bool) {
+	const responseCode = 0x0f
+	names := map[byte]string{2: "SERVFAIL", 5: "REFUSED"}
+
+	name := names[byteAt(&s.FromServer, 3)&responseCode]
+	return phrase{name, name}, name != "" && needsAnswer(s)
+}

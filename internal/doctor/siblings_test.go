@@ -1,0 +1,95 @@
+package doctor
+
+import (
+	"math"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+var (
+	pageOverTLS = lasts(0, sides(overTLS(200, 2000, fin), unseen))
+	// The client has the handshake and its session tickets.
+	hangsBehindTLS = leavesAfter(2*time.Second, lasts(0, sides(overTLS(200, 1800, fin), unseen)))
+	keptAlive      = lasts(0, sides(overTLS(200, 2005), unseen))
+	isCutOff       = lasts(0, sides(request(9000), answer("200", rst)))
+	notFound       = sides(request(0), answer("404"))
+)
+
+func TestServerBesideItsSiblings(t *testing.T) {
+	page := anywhere(isAnswered)
+	sticky := func(v *visitors) { v.Services[0].Scheduler = "sh" }
+	twoServers := func(v *visitors) { v.Services[0].Destinations = v.Services[0].Destinations[:2] }
+	for _, row := range []struct {
+		name          string
+		setUp         func(*visitors)
+		before, after func() visit
+		want          []string
+	}{
+		{"the application hangs behind TLS", nil, each(anywhere(pageOverTLS)), each(atSecond(hangsBehindTLS, pageOverTLS)), []string{"warning clients_stalled 192.0.2.12"}},
+		{"the same with hashing", sticky, each(anywhere(pageOverTLS)), each(atSecond(hangsBehindTLS, pageOverTLS)), []string{"warning clients_stalled 192.0.2.12"}},
+		{"one client's habit with hashing", func(v *visitors) { sticky(v); v.clients = 1 }, each(anywhere(pageOverTLS)), each(atSecond(hangsBehindTLS, pageOverTLS)), nil},
+		{"the only client suffers", func(v *visitors) { v.clients = 1 }, each(page), each(atSecond(isWaiting, isAnswered)), []string{"warning clients_stalled 192.0.2.12"}},
+		{"a server resets its downloads", nil, each(page), each(atSecond(isCutOff, isAnswered)), []string{"warning clients_cut_off 192.0.2.12"}},
+		{"all servers close with a reset", nil, each(page), each(anywhere(isCutOff)), nil},
+		{"only one server keeps connections alive", nil, each(anywhere(pageOverTLS)), each(atSecond(keptAlive, pageOverTLS)), nil},
+		{"all clients pause before they leave", nil, each(anywhere(pageOverTLS)), each(anywhere(hangsBehindTLS)), nil},
+		{"each page has a long poll", twoServers, each(page), each(page, anywhere(isWaiting)), nil},
+		{"each page lacks its icon", twoServers, each(page), each(page, anywhere(notFound)), nil},
+		{"browsers, and one server hangs", twoServers, each(page, page), each(atSecond(isWaiting, isAnswered), atSecond(isWaiting, isAnswered)), []string{"warning clients_stalled 192.0.2.12"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			v := newVisitors(t, dr())
+			if row.setUp != nil {
+				row.setUp(v)
+			}
+
+			v.come(5, 20*time.Second, row.before)
+			early := v.come(5, 25*time.Second, row.after)
+			if diff := cmp.Diff(row.want, early); diff != "" {
+				t.Errorf("%s (-want +got):\n%s", row.name, diff)
+			}
+			if later := v.come(5, 3*time.Minute, row.after); later != nil {
+				t.Errorf("%s: later the verdict changes to %q", row.name, later)
+			}
+			if v.come(5, 35*time.Second, row.before); len(v.latest) > 0 {
+				t.Errorf("%s: after the repair: %s", row.name, wordsOf(v.latest))
+			}
+		})
+	}
+}
+
+func TestEvidenceNamesTheStage(t *testing.T) {
+	for want, e := range map[string]exchange{
+		"in the TLS handshake":                            sides(overTLS(0, 0), unseen),
+		"after the TLS handshake":                         hangsBehindTLS,
+		"after the server's first data":                   isCutOff,
+		"before the server's greeting":                    sides(mute, unseen),
+		"with a request that does not reach the director": losesRequest,
+		"before the server's first byte":                  givesUp,
+	} {
+		c := sampleOf(e, farAway, time.Now().Add(-time.Minute))
+		if got := stageOf(sample{Sample: &c, outcome: outcomeOf(&c, time.Now())}).english; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// TestChanceBeside begins with Fisher's eight cups of tea.
+func TestChanceBeside(t *testing.T) {
+	for _, row := range []struct {
+		mine, theirs share
+		want         float64
+	}{
+		{share{suspects: 3, all: 4}, share{suspects: 1, all: 4}, 17.0 / 70},
+		{share{suspects: 4, all: 4}, share{all: 4}, 1.0 / 70},
+		{share{all: 4}, share{suspects: 2, all: 4}, 1},
+		{share{suspects: 9, all: 9}, share{}, 1},
+	} {
+		if got := row.mine.chanceBeside(row.theirs); math.Abs(got-row.want) > 1e-9 {
+			t.Errorf("%v beside %v: got %v, want %v", row.mine, row.theirs, got, row.want)
+		}
+	}
+}
