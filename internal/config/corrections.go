@@ -24,6 +24,9 @@ func (c *Config) corrections() parse.NewEffects {
 	for _, hook := range c.Drover.Webhooks {
 		list.Add("0.3.0", hook.At, "webhook",
 			"problems are sent too, and a redirect other than 307 or 308 is a failure")
+		if hook.Kind != "generic" && c.Drover.Alerts == "" {
+			list.Add("0.5.0", hook.At, "webhook", `a chat robot gets incidents; to keep every event, write "alerts events"`)
+		}
 	}
 
 	c.addConsoleCorrections(&list)

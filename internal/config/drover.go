@@ -77,6 +77,16 @@ var droverRows = keyword.Table[Builder]{
 			drover(b).NoProbes = true
 		}),
 	parse.Row("webhook", "KIND URL [SECRET]: generic, dingtalk, wecom or feishu", (*Builder).readWebhook),
+	parse.Row("alerts", "incidents or events: what mail and all web hooks get. Without it, chat robots get incidents, "+
+		"generic web hooks events, and mail both keepalived's mails and incidents",
+		func(b *Builder, s *syntax.Statement) {
+			kind := strings.Join(s.Values(), " ")
+			if kind != AlertIncidents && kind != AlertEvents {
+				b.Errorf(s, "%q: expected incidents or events", kind)
+				return
+			}
+			drover(b).Alerts = kind
+		}),
 	parse.Row("data_path", "auto, bpf or ip_vs; a data path that is running stays until the next boot",
 		func(b *Builder, s *syntax.Statement) {
 			switch kind := strings.Join(s.Values(), " "); kind {

@@ -186,10 +186,17 @@ type Drover struct {
 	MetricsCompatible bool   // the metrics also have the names of other exporters
 	Access            []Access
 	Webhooks          []Webhook
+	Alerts            string   // AlertIncidents or AlertEvents; empty: it depends on the receiver
 	DataPath          string   // "bpf" or "ip_vs"; empty: chosen automatically
 	Interfaces        []string // to attach the data path to; empty: chosen automatically
 	KeyFiles          []string // that the parts read
 }
+
+// The values of Drover.Alerts: what mail and web hooks get.
+const (
+	AlertIncidents = "incidents"
+	AlertEvents    = "events"
+)
 
 // A Webhook is a URL that events are sent to over HTTP.
 type Webhook struct {

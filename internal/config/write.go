@@ -179,6 +179,7 @@ func (p *Writer) drover(d *Drover) {
 		p.Each("api role", a.String())
 	}
 
+	p.Value("alerts", d.Alerts)
 	for _, w := range d.Webhooks {
 		p.Each("web hook", w.Kind+" "+w.URL)
 	}

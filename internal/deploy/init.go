@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/deploy/host"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
@@ -42,6 +43,7 @@ type Request struct {
 func Init(ctx context.Context, d *host.Dialer, r Request) (site.Site, survey.Machines, error) {
 	s := r.Site
 	s.Closed = true
+	s.Alerts = config.AlertIncidents
 
 	if err := askFirst(&s, r.Ask); err != nil {
 		return s, nil, err

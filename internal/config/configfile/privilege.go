@@ -16,7 +16,7 @@ var (
 	// harmless keywords look privileged, but only refer to something else or hold text for a server.
 	harmless = []string{
 		"vrrp_script", "track_script", "track_file", "vrrp_track_file", "notify_priority_changes",
-		"path", "regex", "request", "receive", "passwd", "password", "auth_pass", "webhook", "mass_failure_guard",
+		"path", "regex", "request", "receive", "passwd", "password", "auth_pass", "webhook", "alerts", "mass_failure_guard",
 	}
 	// nameLists are blocks whose lines begin with a name, not with a keyword.
 	nameLists = []string{"track_script", "track_file", "track_process", "track_interface", "track_bfd", "group", "notification_email"}

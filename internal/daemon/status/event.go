@@ -26,6 +26,7 @@ const (
 	KindDataPath Kind = "datapath" // FAILED, GONE
 	KindPart     Kind = "part"     // FAILED: a part of the director has failed
 	KindProblem  Kind = "problem"  // a problem of the verdict: RAISED, CLEARED
+	KindIncident Kind = "incident" // a message for people: OPENED, WORSE, RESOLVED, NOTED
 
 	KindSite Kind = "dns_site" // a site of the DNS zone, named in Instance: UP, DOWN, DISABLED, UNKNOWN
 
@@ -63,8 +64,9 @@ type Event struct {
 	Director      string    `json:"director,omitempty"` // the director where it happened, if not this one
 	Standby       bool      `json:"standby,omitempty"`  // a database server or its pool is DOWN only because of the replication roles
 
-	Part    string   `json:"part,omitempty"`    // the part that has failed
-	Problem *Problem `json:"problem,omitempty"` // the problem that has entered or left the verdict
+	Part     string    `json:"part,omitempty"`    // the part that has failed
+	Problem  *Problem  `json:"problem,omitempty"` // the problem that has entered or left the verdict, or an incident's worst
+	Incident *Incident `json:"incident,omitempty"`
 
 	Level slog.Level `json:"-"` // the level at which it is logged
 

@@ -70,6 +70,7 @@ type Peer struct {
 	BGP      *PeerBGP     `json:"bgp,omitempty"`      // absent without a bgp block there
 	Problems []Problem    `json:"problems,omitempty"` // the problems in that director's own verdict
 	Clients  Clients      `json:"clients,omitempty"`  // as in that verdict
+	Alerts   *Alerts      `json:"-"`                  // nil if it sends no incidents
 	// Differences lists the services that it has configured differently from this director.
 	Differences []Difference `json:"differences,omitempty"`
 	Configured  time.Time    `json:"configured,omitzero"` // when it started or last reloaded, by this director's clock

@@ -68,6 +68,24 @@ func (f *RepeatFilter) Repeats(e *Event) bool {
 	return false
 }
 
+// RepeatsIncident is like Repeats for a message about an incident, which repeats if all its causes do.
+func (f *RepeatFilter) RepeatsIncident(e *Event) bool {
+	state := ProblemRaised
+	if e.State == IncidentResolved {
+		state = ProblemCleared
+	}
+
+	repeats := true
+	for _, p := range e.Incident.Problems {
+		p.Director = "" // only one director sends an incident
+		if p.Cause == "" && !f.Repeats(&Event{Kind: KindProblem, State: state, Problem: &p}) {
+			repeats = false
+		}
+	}
+
+	return repeats
+}
+
 // goodStates are the values of Event.State that mean that the event's subject is not failing.
 var goodStates = []string{
 	StateMaster, StateBackup, StateStop,

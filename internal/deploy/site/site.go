@@ -69,6 +69,7 @@ type Site struct {
 	Mail      *Mail     `json:",omitempty"`
 	AlertMail []string  `json:",omitempty"`
 	Webhooks  []Webhook `json:",omitempty"`
+	Alerts    string    `json:",omitempty"` // the value of keepalived.conf's keyword alerts
 
 	// HTTPS is empty for plain HTTP, "acme" for certificates from an ACME authority, or "self-signed".
 	HTTPS         string

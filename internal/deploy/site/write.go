@@ -84,6 +84,10 @@ func (s Site) Text() string {
 		line("# database_clients", "198.51.100.0/24", "may use the database's VIPs too")
 	}
 
+	if s.Alerts != "" {
+		line("alerts", s.Alerts, "what mail and web hooks get: incidents or events")
+	}
+
 	b.WriteString("\n")
 	line("app", string(s.App), "wordpress, shop, folder, existing or none")
 

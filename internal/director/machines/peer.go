@@ -104,6 +104,7 @@ func (d *peer) summary(ownName string) status.Peer {
 
 	out.BGP = s.BGP.Summary()
 	out.Clients = s.Verdict.Clients
+	out.Alerts = s.Alerts
 
 	for i := range s.VRRP {
 		r := &s.VRRP[i]

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon"
-	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
 // failureGrace is how long mail or a web hook may fail before the status shows it. A retry usually
@@ -54,18 +53,6 @@ func (f *failures) lasting(age time.Duration) []daemon.Failure {
 
 	return slices.DeleteFunc(slices.Collect(maps.Values(f.all)), func(one daemon.Failure) bool {
 		return time.Since(one.Since) < age
-	})
-}
-
-// Status returns a section that shows the part "notify" as failed, or nil while all receivers work.
-func (n *Notifier) Status() any {
-	f := n.failure()
-	if f == nil {
-		return nil
-	}
-
-	return status.Section(func(s *status.Snapshot) {
-		s.Parts = append(s.Parts, daemon.PartStatus{Name: "notify", State: "failed", Error: f.Reason, Since: f.Since})
 	})
 }
 

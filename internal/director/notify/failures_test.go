@@ -22,13 +22,12 @@ import (
 
 // shownFailure returns the error of the failed part that n adds to the status, or "".
 func shownFailure(n *Notifier) string {
-	fill, failed := n.Status().(status.Section)
-	if !failed {
+	var s status.Snapshot
+	n.Status().(status.Section)(&s)
+	if len(s.Parts) == 0 {
 		return ""
 	}
 
-	var s status.Snapshot
-	fill(&s)
 	return s.Parts[0].Error
 }
 

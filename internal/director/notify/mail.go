@@ -13,9 +13,25 @@ import (
 // sendMail queues the mail for an event, unless the configuration disables that mail or the event's cause has already
 // been mailed.
 func (n *Notifier) sendMail(e status.Event) {
-	if n.mail != nil && wantsMail(n.config, &e) && !n.mail.repeats.Repeats(&e) {
+	if n.mail != nil && wantsMail(n.config, &e) && n.isNewsByMail(&e) {
 		n.mail.add(e, n.config.Global.RouterID)
 	}
+}
+
+// isNewsByMail applies the keyword alerts. Without it, an incident is mailed unless keepalived's own mails have said
+// the same.
+func (n *Notifier) isNewsByMail(e *status.Event) bool {
+	isIncident := e.Kind == status.KindIncident
+	switch alerts := n.config.Drover.Alerts; {
+	case alerts == config.AlertIncidents:
+		return isIncident
+	case alerts == config.AlertEvents:
+		return !isIncident && !n.mail.repeats.Repeats(e)
+	case isIncident:
+		return !n.mail.repeats.RepeatsIncident(e)
+	}
+
+	return e.Kind != status.KindProblem && !n.mail.repeats.Repeats(e)
 }
 
 // wantsMail applies smtp_alert and no_email_faults to an event.
@@ -33,6 +49,9 @@ func wantsMail(c *config.Config, e *status.Event) bool {
 		return from.Group != nil && from.Group.SMTPAlert && !muted
 	case status.KindProblem:
 		return wantsProblem(c, e.Problem)
+	case status.KindIncident:
+		wanted := func(p status.Problem) bool { return wantsProblem(c, &p) }
+		return e.State == status.IncidentNoted || slices.ContainsFunc(e.Incident.Problems, wanted)
 	}
 
 	return false

@@ -244,7 +244,7 @@ func takeMail(c net.Conn, refuse string, seen *atomic.Bool, messages chan<- stri
 }
 
 func mailConfig(address string) *config.Config {
-	return &config.Config{Global: config.Global{
+	return &config.Config{Drover: config.Drover{Alerts: config.AlertEvents}, Global: config.Global{
 		RouterID: "lvs1\r\nBcc: everybody@example.com", SMTPHost: address, SMTPTimeout: time.Minute, SMTPHelo: "lvs.example.com",
 		EmailFrom: "lvs@example.com", NotificationEmail: []string{"a@example.com", "b@example.com"},
 	}}
@@ -337,7 +337,7 @@ func TestWebhooks(t *testing.T) {
 	}))
 	t.Cleanup(server.Close)
 
-	c := &config.Config{Global: config.Global{RouterID: "lvs1"}}
+	c := &config.Config{Global: config.Global{RouterID: "lvs1"}, Drover: config.Drover{Alerts: config.AlertEvents}}
 	for _, kind := range []string{"generic", "dingtalk", "wecom", "feishu"} {
 		c.Drover.Webhooks = append(c.Drover.Webhooks, config.Webhook{Kind: kind, URL: server.URL + "/" + kind})
 	}

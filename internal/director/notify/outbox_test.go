@@ -64,7 +64,7 @@ func (s *hookServer) messages() []string {
 func (s *hookServer) notifier(t *testing.T, kind string) *Notifier {
 	n := New(slog.New(slog.DiscardHandler))
 	n.transport = s
-	n.Set(&config.Config{Global: config.Global{RouterID: "lvs1"}, Drover: config.Drover{Webhooks: []config.Webhook{{Kind: kind, URL: "http://192.0.2.1/hook"}}}})
+	n.Set(&config.Config{Global: config.Global{RouterID: "lvs1"}, Drover: config.Drover{Alerts: config.AlertEvents, Webhooks: []config.Webhook{{Kind: kind, URL: "http://192.0.2.1/hook"}}}})
 	t.Cleanup(func() { n.Close(time.Second) })
 	return n
 }

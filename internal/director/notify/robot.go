@@ -52,6 +52,7 @@ func robotText(waiting []*notice, limit int) (text string, n int) {
 		if backlog > maxBacklog*limit &&
 			m.Level < slog.LevelWarn &&
 			m.Kind != status.KindProblem &&
+			m.Kind != status.KindIncident &&
 			m.Kind != status.KindVRRP {
 			routine++
 			continue

@@ -26,20 +26,30 @@ const (
 	maxRedirects = 10
 )
 
-// callHooks queues an event for each web hook. It skips the results of single health checks,
-// changes made through the API, and VRRP events that are not state changes. For chat robots, whose
-// messages people read, it also skips a problem's event if an earlier event has said the same, or
-// if the problem is another director's.
+// callHooks queues an event for each web hook that wants it. A hook gets either incidents or events.
+//
+// The events leave out the results of single health checks, changes made through the API, and VRRP
+// events that are not state changes. For chat robots, whose messages people read, they also leave out
+// a problem if an earlier event has said the same, or if the problem is another director's.
 func (n *Notifier) callHooks(e status.Event) {
 	if e.Kind == status.KindCheck || e.Kind == status.KindChange || e.Kind == status.KindVRRPNews {
 		return
 	}
 
 	for hook, o := range n.hooks {
+		if n.getsIncidents(hook) != (e.Kind == status.KindIncident) {
+			continue
+		}
 		if !isRobot(hook) || !o.repeats.Repeats(&e) {
 			o.add(e, n.config.Global.RouterID)
 		}
 	}
+}
+
+// getsIncidents reports whether a web hook is for people. A generic one may feed a program that needs every event.
+func (n *Notifier) getsIncidents(hook config.Webhook) bool {
+	alerts := n.config.Drover.Alerts
+	return alerts == config.AlertIncidents || alerts == "" && isRobot(hook)
 }
 
 func isRobot(hook config.Webhook) bool { return robotTextLimits[hook.Kind] > 0 }

@@ -40,7 +40,7 @@ func TestRobotRefuses(t *testing.T) {
 			}))
 			t.Cleanup(server.Close)
 
-			n, log := newNotifier(&config.Config{Drover: config.Drover{Webhooks: []config.Webhook{{Kind: c.kind, URL: server.URL + "?key=SECRET-KEY"}}}})
+			n, log := newNotifier(&config.Config{Drover: config.Drover{Alerts: config.AlertEvents, Webhooks: []config.Webhook{{Kind: c.kind, URL: server.URL + "?key=SECRET-KEY"}}}})
 			n.Emit(event("DOWN", nil, nil))
 			n.Close(time.Minute)
 			if calls.Load() != c.calls || !strings.Contains(log.text(), c.logged) {

@@ -52,15 +52,14 @@ func keyOf(p *status.Problem) problemKey {
 	return key
 }
 
-// update returns the events for a new snapshot: first the problems that are over, then the new ones, worst first.
-func (t *tracker) update(s *status.Snapshot) []status.Event {
+// update returns the events for a new snapshot and its problems: first the problems that are over, then the new ones, worst first.
+func (t *tracker) update(s *status.Snapshot, present []status.Problem) []status.Event {
 	if t.problems == nil {
 		t.problems = map[problemKey]*tracked{}
 	}
 
 	var raised []status.Event
 	gone := maps.Clone(t.problems)
-	present := problemsOf(s)
 	for _, p := range present {
 		key := keyOf(&p)
 		delete(gone, key)
@@ -119,6 +118,12 @@ func (t *tracker) clear(s *status.Snapshot, present []status.Problem, gone map[p
 	}
 
 	return events
+}
+
+// stillFails reports whether the clients of a problem that has left the verdict go on failing under another problem:
+// in another way, for a cause that is known by now, or at all servers instead of one, or the other way round.
+func stillFails(was *status.Problem, present []status.Problem) bool {
+	return slices.ContainsFunc(present, func(p status.Problem) bool { return problem.FailSameClients(was, &p) })
 }
 
 // hiddenIn returns a function that reports whether a problem may have left the verdict without

@@ -20,7 +20,7 @@ import (
 func (t *tracker) follow(s site, seconds int) (events []status.Event) {
 	for range seconds {
 		s.At = s.At.Add(time.Second)
-		events = append(events, t.update(s.Snapshot)...)
+		events = append(events, t.update(s.Snapshot, problemsOf(s.Snapshot))...)
 	}
 	return events
 }

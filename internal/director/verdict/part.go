@@ -3,6 +3,7 @@ package verdict
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -12,12 +13,19 @@ import (
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
-// A Part puts the verdict into a director's snapshot, and emits an event for each problem that enters or leaves the
-// verdict. Add it to the director after the parts whose status it reads.
+// longestInterval is the longest pause between two snapshots.
+const longestInterval = 10 * time.Second
+
+// A Part puts the verdict into a director's snapshot. It emits an event for each problem that enters or leaves the
+// verdict, and the messages about incidents. Add it to the director after the parts whose status it reads.
 type Part struct {
-	host    daemon.DirectorHost
-	wake    chan struct{}
-	tracker tracker // only Run uses it
+	host   daemon.DirectorHost
+	wake   chan struct{}
+	alerts atomic.Pointer[status.Alerts] // its Planned and Told
+
+	// Only Run uses these.
+	tracker   tracker
+	incidents incidents
 }
 
 // New returns the director's part that computes the verdict: the list of what is wrong.
@@ -51,16 +59,43 @@ func (p *Part) Run(ctx context.Context) error {
 			return fmt.Errorf("take a snapshot: %w", err)
 		}
 
-		for _, e := range p.tracker.update(s) {
+		for _, e := range p.eventsOf(s) {
 			p.host.Emit(e)
 		}
 
-		interval = sleep.Paced(time.Second, min(20*time.Since(began), 10*time.Second))
+		interval = sleep.Paced(time.Second, min(20*time.Since(began), longestInterval))
 	}
 }
 
-// Status returns a status.Section that computes the verdict from the rest of the snapshot.
-func (*Part) Status() any { return status.Section(func(s *status.Snapshot) { s.Verdict = Of(s) }) }
+// eventsOf returns the events that a snapshot causes. There are no incidents while nobody would get them.
+func (p *Part) eventsOf(s *status.Snapshot) []status.Event {
+	problems := problemsOf(s)
+	events := p.tracker.update(s, problems)
+	if s.Alerts == nil {
+		p.incidents = incidents{}
+		p.alerts.Store(nil)
+		return events
+	}
+
+	deploying := isLocked(deployLock)
+	events = append(events, p.incidents.update(s, problems, deploying)...)
+	p.alerts.Store(&status.Alerts{Planned: deploying, Told: p.incidents.told()})
+
+	return events
+}
+
+// Status returns a status.Section that computes the verdict from the rest of the snapshot, and adds what people
+// were told.
+func (p *Part) Status() any {
+	ours := p.alerts.Load()
+	return status.Section(func(s *status.Snapshot) {
+		s.Verdict = Of(s)
+		if s.Alerts != nil && ours != nil {
+			s.Alerts.Planned = ours.Planned
+			s.Alerts.Told = ours.Told
+		}
+	})
+}
 
 // Routes returns the API route that serves the verdict without the rest of the snapshot.
 func (p *Part) Routes() []control.Route {

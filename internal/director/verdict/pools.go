@@ -25,6 +25,14 @@ func machineNames(s *status.Snapshot) names {
 	return n
 }
 
+// nameOf returns the name of a real server's machine, or else its address.
+func (n names) nameOf(server netip.Addr) string {
+	if m := n[server]; m != nil {
+		return m.Name
+	}
+	return server.String()
+}
+
 // values returns the template values that identify a real server. They include the machine's name if an agent has
 // reported it.
 func (n names) values(v *status.VirtualStatus, rs *status.ServerStatus) status.Values {
