@@ -50,7 +50,7 @@ func explainedBy(problems []status.Problem) func(symptom status.Problem) bool {
 // keepsClientsOut reports whether a problem can make clients fail: it is of a critical kind, or one of a few warnings.
 func keepsClientsOut(p *status.Problem) bool {
 	k, _ := problem.Lookup(p.Code)
-	return k.Level == status.Critical ||
+	return k.Level == status.Critical && p.Level != status.Notice ||
 		slices.Contains([]status.Code{
 			problem.HandshakesStuck, problem.ServerVIPNetmask, problem.NATClientOnServerNetwork, problem.TunnelICMPFiltered, problem.RouterDiverts,
 		}, p.Code)

@@ -18,6 +18,9 @@ type sample struct {
 	// the outcome if its server stands out.
 	suspicion outcome
 	standsOut bool
+	// background is the share of its service's connections that may fail while all is well. It is 0 if its server
+	// has a finding, whose own failures would count too.
+	background float64
 }
 
 func (v sample) failed() bool { return v.outcome > served }
@@ -90,6 +93,7 @@ func (f *Facts) readSamples() error {
 
 	now := time.Now()
 	traits := traitsOf(samples, now)
+	pasts := map[entrance]past{}
 	for i := range samples {
 		c := &samples[i]
 		s := f.serverOf(&lvs.Connection{
@@ -104,22 +108,16 @@ func (f *Facts) readSamples() error {
 
 		who := clientKey{c.Client.Addr(), c.Virtual}
 		known := f.known[who]
-		v := s.weigh(sample{Sample: c, outcome: outcomeOf(c, now)}, known, traits[entrance{c.Protocol, c.Virtual}])
+		at := entrance{c.Protocol, c.Virtual}
+		v := s.weigh(sample{Sample: c, outcome: outcomeOf(c, now)}, known, traits[at])
 
-		if c.FromClient.ACK && (c.FromClient.SYNs > 0 || c.FromServer.SYNs > 0) {
-			known.connected = c.Began
-			s.openedAt = later(s.openedAt, c.Began)
-			f.open[[2]netip.AddrPort{c.Client, c.Virtual}] = !c.FromClient.FIN &&
-				!c.FromClient.RST &&
-				!c.FromServer.FIN &&
-				!c.FromServer.RST
+		if now.Sub(c.Began) >= recently {
+			pasts[at] = pasts[at].with(v)
+		} else if s.finding == nil {
+			v.background = pasts[at].background()
 		}
 
-		if v.outcome == served || v.outcome == lossy {
-			known.served = c.Began
-		}
-
-		f.known[who] = known
+		f.known[who] = f.noteProgress(s, v, known)
 		if now.Sub(c.Began) < comparedFor && c.Began.After(s.joined) {
 			f.sampled[s] = append(f.sampled[s], v)
 		}
@@ -131,6 +129,22 @@ func (f *Facts) readSamples() error {
 	}
 
 	return nil
+}
+
+// noteProgress notes that a sample's handshake has finished, and returns its client's history with it.
+func (f *Facts) noteProgress(s *server, v sample, known clientHistory) clientHistory {
+	client, server := &v.FromClient, &v.FromServer
+	if client.ACK && (client.SYNs > 0 || server.SYNs > 0) {
+		known.connected = v.Began
+		s.openedAt = later(s.openedAt, v.Began)
+		f.open[[2]netip.AddrPort{v.Client, v.Virtual}] = !client.FIN && !client.RST && !server.FIN && !server.RST
+	}
+
+	if v.outcome == served || v.outcome == lossy {
+		known.served = v.Began
+	}
+
+	return known
 }
 
 // weigh sets v.regular and v.suspicion, and drops a failure that says nothing about the server.

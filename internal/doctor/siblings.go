@@ -1,7 +1,6 @@
 package doctor
 
 import (
-	"math"
 	"net/netip"
 	"slices"
 	"time"
@@ -199,23 +198,4 @@ func shareOf(samples []sample, from, to time.Time, isSuspect func(sample) bool) 
 // isFarAbove reports whether a share is at least a third, and four times the other.
 func (s share) isFarAbove(other share) bool {
 	return 3*s.suspects >= s.all && s.suspects*other.all >= 4*other.suspects*s.all
-}
-
-// chanceBeside returns the probability that s gets so many of the suspects of both shares, or more, if they fall at
-// random. This is Fisher's exact test.
-func (s share) chanceBeside(other share) (chance float64) {
-	suspects := s.suspects + other.suspects
-	for mine := s.suspects; mine <= min(suspects, s.all); mine++ {
-		chance += math.Exp(logChoices(s.all, mine) + logChoices(other.all, suspects-mine) - logChoices(s.all+other.all, suspects))
-	}
-	return chance
-}
-
-// logChoices returns the logarithm of the number of ways to choose k of n.
-func logChoices(n, k int) float64 {
-	logFactorial := func(n int) float64 {
-		log, _ := math.Lgamma(float64(n + 1))
-		return log
-	}
-	return logFactorial(n) - logFactorial(k) - logFactorial(n-k)
 }

@@ -54,7 +54,7 @@ func tallyOf(samples []sample) (t tally) {
 }
 
 // failing reports whether enough connections fail for a finding: all of the latest, a fifth of the regular clients'
-// connections, or a quarter of many.
+// connections, or a quarter of many. They must also be more than the service usually has.
 func (t *tally) failing() bool {
 	failed, served := len(t.failures), len(t.served)
 	if failed < leastFailures || t.recovered() {
@@ -67,6 +67,10 @@ func (t *tally) failing() bool {
 	}
 
 	if t.fromOneClient() && t.isClientsOwnDoing() {
+		return false
+	}
+
+	if chanceOfFailures(failed, failed+served, t.failures[0].background) >= unusual {
 		return false
 	}
 
