@@ -68,6 +68,6 @@ virtual_server 192.0.2.100 53 {
 	c.prints("director1", "drover doctor", `udp://echo:53 was served through UDP 192\.0\.2\.100:53:\s+- to rs1`)
 
 	// A program that listens on all addresses replies like this.
-	c.run("rs2", "nft 'add table ip t; add chain ip t c { type filter hook postrouting priority 0; }; add rule ip t c udp sport 53 ip saddr set 192.0.2.12'")
+	c.run("rs2", "nft add table ip t; add chain ip t c { type filter hook postrouting priority 0; }; add rule ip t c udp sport 53 ip saddr set 192.0.2.12")
 	c.prints("director1", "drover status --wide", `returns\s+a\s+reply\s+from\s+192\.0\.2\.12\s+through\s+UDP\s+192\.0\.2\.100:53\s+\(server\s+rs2\)`)
 }

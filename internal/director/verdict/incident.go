@@ -23,19 +23,20 @@ const gatherTime = time.Minute
 
 // An incident is a group of problems with one cause.
 type incident struct {
-	id       string
-	since    time.Time
-	findings map[problemKey]*finding
-	seenAt   time.Time // the last snapshot that had one of them
-	returned bool      // it was resolved a short while ago
+	id         string
+	since      time.Time
+	findings   map[problemKey]*finding
+	seenAt     time.Time // the last snapshot that had one of them
+	criticalAt time.Time // the last that had a critical one
+	returned   bool      // it was over a short while ago, or its critical part was
 
 	// How long it has lasted.
 	critical, unplanned, overall time.Duration
 
-	told     status.Level // empty until the first message
-	toldAt   time.Time    // of the first message
-	lead     status.Problem
-	dueSince time.Time // zero unless a message is due
+	told     status.Level   // empty until the first message
+	toldAt   time.Time      // of the first message
+	lead     status.Problem // of the last message
+	dueSince time.Time      // zero unless a message is due
 }
 
 // A finding is a problem of an incident. It stays for a while after it has left the verdict.
@@ -130,6 +131,7 @@ func (in *incident) age(now time.Time, passed time.Duration) status.Level {
 	}
 	if critical {
 		in.critical += passed
+		in.criticalAt = now
 	}
 
 	switch {
@@ -143,8 +145,14 @@ func (in *incident) age(now time.Time, passed time.Duration) status.Level {
 	return ""
 }
 
-// forget drops the findings that left the verdict long before the incident's latest ones.
+// forget drops the findings that left the verdict long before the incident's latest ones. If only warnings
+// have been left for as long, the next critical problem is news again.
 func (in *incident) forget() {
+	if in.told == status.Critical && in.seenAt.Sub(in.criticalAt) >= in.quietTime() {
+		in.told = status.Warning
+		in.critical = 0
+	}
+
 	maps.DeleteFunc(in.findings, func(_ problemKey, f *finding) bool { return in.seenAt.Sub(f.seenAt) >= in.quietTime() })
 }
 
@@ -197,5 +205,10 @@ func (in *incident) keepAlive(now time.Time) {
 			f.seenAt = now
 		}
 	}
+
+	if in.criticalAt.Equal(in.seenAt) {
+		in.criticalAt = now
+	}
+
 	in.seenAt = now
 }

@@ -30,6 +30,7 @@ func (in *incident) tell(level status.Level, over bool, now time.Time) status.Ev
 		in.toldAt = now
 	}
 
+	in.returned = in.returned || in.lead.Level == status.Critical
 	in.told = level
 	in.lead = problems[0]
 	e.Incident = in.summary(problems)
@@ -58,7 +59,7 @@ func (in *incident) resolvedEvent(problems []status.Problem) status.Event {
 
 func (in *incident) summary(problems []status.Problem) *status.Incident {
 	listed := problems[:min(len(problems), mostListed)]
-	return &status.Incident{ID: in.id, Level: in.told, Since: in.since, Problems: listed, More: len(problems) - len(listed)}
+	return &status.Incident{ID: in.id, Level: in.lead.Level, Since: in.since, Problems: listed, More: len(problems) - len(listed)}
 }
 
 func headlines(problems []status.Problem) string {

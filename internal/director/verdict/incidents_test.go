@@ -136,6 +136,10 @@ func TestIncidents(t *testing.T) {
 			[]period{{300, oneDown}, {100, allDown}, {30, oneDown}, {100, allDown}, rest},
 			[]string{"30 OPENED warning server_down", "309 WORSE critical service_down", "589 RESOLVED critical service_down"},
 		},
+		"it gets worse again and again": {
+			[]period{{100, allDown}, {100, oneDown}, {100, allDown}, {100, oneDown}, {100, allDown}},
+			[]string{"10 OPENED critical service_down", "209 WORSE critical service_down"},
+		},
 		"blips add up": {
 			[]period{{20, oneDown}, {40, healthy}, {20, oneDown}, {40, healthy}, {20, oneDown}, rest},
 			[]string{"70 OPENED warning server_down", "199 RESOLVED warning server_down"},
