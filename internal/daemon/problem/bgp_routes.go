@@ -31,12 +31,12 @@ const (
 
 var bgpRoutes = []Kind{{
 	BGPNoRoute, status.Warning, AnyDirector,
-	Text{"The router $machine has no route to $vip, although $director announces it", "its policy may drop the route, it can't use the next hop, or it is a route server that forwards nothing", showRoute},
-	Text{"$director 已通告 $vip，但路由器 $machine 没有这条路由", "可能是其策略丢弃了该路由、下一跳不可用，或者它只是不转发报文的路由服务器", showRouteChinese},
+	Text{"The router $machine calls $vip unreachable, although $director announces it", "its policy may drop the route, it can't use the next hop, or it is a route server that forwards nothing", showRoute},
+	Text{"$director 已通告 $vip，但路由器 $machine 返回不可达", "可能是其策略丢弃了该路由、下一跳不可用，或者它只是不转发报文的路由服务器", showRouteChinese},
 }, {
 	BGPRouteUnused, status.Warning, AnyDirector,
-	Text{"The router $machine does not send $vip to $director", "its policy may drop the route, it may prefer another, or it can't use the next hop", showRoute},
-	Text{"路由器 $machine 没有把 $vip 的报文发给 $director", "可能是其策略丢弃了该路由、优选了其他路由，或下一跳不可用", showRouteChinese},
+	Text{"Probes for $vip through the router $machine don't reach $director", "its policy may drop the route, it may prefer another, or it can't use the next hop", showRoute},
+	Text{"经路由器 $machine 发往 $vip 的探测没有到达 $director", "可能是其策略丢弃了该路由、优选了其他路由，或下一跳不可用", showRouteChinese},
 }, {
 	BGPBypassed, status.Warning, AnyDirector,
 	Text{"$director gets no packets for $vip, while other directors do", "a router's policy may drop its route or prefer theirs, or the router hashes few clients by address", showRoute},

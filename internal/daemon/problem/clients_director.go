@@ -60,8 +60,8 @@ var directorPitfalls = []Kind{{
 	Text{"$network 中的客户端无法使用 $service", "NAT 服务器就在这个网段，会直接回复它们", "请在 $director 上对这些客户端改用 DR，或让服务器经调度器回复它们"},
 }, {
 	TunnelICMPFiltered, status.Warning, AnyDirector,
-	Text{"Uploads to $service hang", "full-sized packets don't fit into the tunnel, and the router $router or the clients' own network drops the ICMP errors that say so", `run "ping $client" on $director to see whether ICMP gets through; --clamp-mss of "drover realserver up" on the real servers avoids the need`},
-	Text{"向 $service 上传会卡住", "满长度的报文放不进隧道，而通知此事的 ICMP 差错被路由器 $router 或客户端所在的网络丢弃", `请在 $director 上运行 "ping $client"，看 ICMP 能否通过；在真实服务器上给 "drover realserver up" 加上 --clamp-mss 可以避开这个问题`},
+	Text{"Packets to $service keep coming too big for the tunnel", "the router $router or the clients' own network drops the ICMP errors that ask for smaller ones, so uploads hang", `run "ping $client" on $director to see whether ICMP gets through; --clamp-mss of "drover realserver up" on the real servers avoids the need`},
+	Text{"发往 $service 的报文持续超过隧道的 MTU", "要求减小报文的 ICMP 差错被路由器 $router 或客户端所在的网络丢弃，上传会因此卡住", `请在 $director 上运行 "ping $client"，看 ICMP 能否通过；在真实服务器上给 "drover realserver up" 加上 --clamp-mss 可以避开这个问题`},
 }, {
 	TrackScriptFailing, status.Warning, AnyDirector,
 	Text{"The script $script fails, and $instance stays MASTER", "with weight $weight the priority is $priority, and no other director's is higher", "on $director, fix what it checks; for a failover, make the weight outweigh the gap between the priorities, or remove it"},

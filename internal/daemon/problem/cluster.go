@@ -19,8 +19,8 @@ var machinesOff = []Kind{
 	},
 	{
 		MachineOff, status.Warning, Here,
-		Text{"$machine is off or cut off", "$reason", "check its power and its network"},
-		Text{"$machine 已宕机或失联", "$reason", "请检查它的电源和网络"},
+		Text{"$machine does not answer", "it may be off or cut off, and $reason", "check its power and its network"},
+		Text{"$machine 没有响应", "可能已宕机或网络中断；$reason", "请检查它的电源和网络"},
 	},
 }
 

@@ -18,8 +18,8 @@ var localAddresses = []Kind{{
 	Text{"$service 的服务器无法响应 $local", "$director 没有这个本地地址，不会应答它的 ARP 或 NDP", `请在 $director 上运行 "$command"`},
 }, {
 	LocalAddressUnreachable, status.Critical, AnyDirector,
-	Text{"$server does not reply to FULLNAT's local addresses", "its firewall drops $local, it has no route to them, or the way there loses the packets of $service", `run "tcpdump -n port $port" on $machine, to see whether the SYNs arrive and replies leave`},
-	Text{"$server 不响应 FULLNAT 的本地地址", "它的防火墙丢弃了 $local，或者它没有到这些地址的路由，或者 $service 的报文在途中丢失", `请在 $machine 上运行 "tcpdump -n port $port"，看 SYN 是否到达、响应是否发出`},
+	Text{"No reply from $server reaches FULLNAT's local addresses", "its firewall drops $local, it has no route to them, or the way there loses the packets of $service", `run "tcpdump -n port $port" on $machine, to see whether the SYNs arrive and replies leave`},
+	Text{"FULLNAT 的本地地址收不到 $server 的响应", "它的防火墙丢弃了 $local，或者它没有到这些地址的路由，或者 $service 的报文在途中丢失", `请在 $machine 上运行 "tcpdump -n port $port"，看 SYN 是否到达、响应是否发出`},
 }, {
 	LocalPortsExhausted, status.Critical, AnyDirector,
 	Text{"$service drops new connections", "FULLNAT has no free port towards a server", "add addresses to the service's local_address_group on $director"},

@@ -23,8 +23,8 @@ var fullNATLimits = []Kind{{
 	Text{"FULLNAT 在一分钟内复用了到 $server 的端口", "如果服务器上该端口仍处于 TIME_WAIT，tcp_rfc1337=1 时连接会卡住，否则可能要重发 SYN", "请在 $director 上给 $service 的 local_address_group 增加地址"},
 }, {
 	SyncSkips, status.Warning, Here,
-	Text{"$address lacks connections with FULLNAT or the SYN proxy, so a failover would break them", "it may run 0.2.0, which has neither, or lack the service or its local addresses", `run "drover version" and "drover config check" on $address`},
-	Text{"$address 缺少 FULLNAT 或 SYN 代理的连接，切换时这些连接会中断", "它可能是不支持这两项功能的 0.2.0，或缺少该服务及其本地地址", `请在 $address 上运行 "drover version" 和 "drover config check"`},
+	Text{"$address has fewer connections than $director", "a failover would break the missing ones; it may run 0.2.0, which skips those with FULLNAT or the SYN proxy, or lack the service or its local addresses", `run "drover version" and "drover config check" on $address`},
+	Text{"$address 上的连接数少于 $director", "切换时缺少的连接会中断；它可能是不同步 FULLNAT 和 SYN 代理连接的 0.2.0，或缺少该服务及其本地地址", `请在 $address 上运行 "drover version" 和 "drover config check"`},
 }, {
 	SyncPeerOld, status.Notice, Here,
 	Text{"$address runs 0.3.0 or earlier", "before 0.3.0, a director leaves out FULLNAT services and ignores syn_proxy", `run "drover version" on $address, and upgrade it`},

@@ -31,8 +31,8 @@ var givingWay = []Kind{{
 	Text{"$director 主动让位：仅在其他调度器都无法服务时才持有 $instance", "$reason", `请对比 $director 和其他调度器上 "drover checks" 的结果`},
 }, {
 	PeerGaveWay, status.Warning, Here,
-	Text{"$address gave way, and $director took over $instance", "its priority fell to 1: it lacked its real servers, could not forward, or a tracker failed", `run "drover status" on $address`},
-	Text{"$address 已让位，$director 接管了 $instance", "对方的优先级降到了 1：可能是连不上真实服务器、无法转发，或跟踪项失败", `请在 $address 上运行 "drover status"`},
+	Text{"The priority of $address fell to 1, and $director took over $instance", "that director lacked its real servers, could not forward, or a tracker failed", `run "drover status" on $address`},
+	Text{"$address 的优先级降到了 1，$director 接管了 $instance", "对方可能连不上真实服务器、无法转发，或跟踪项失败", `请在 $address 上运行 "drover status"`},
 }, {
 	BGPLastResort, status.Warning, AnyDirector,
 	Text{"$director gives way: it announces $vip only as a last resort", "$reason", `compare "drover checks" on $director and on the other directors`},

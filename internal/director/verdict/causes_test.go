@@ -40,7 +40,7 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 	}{
 		{
 			"a web server", site.powerOff, "machine_off [server_down] [agent_silent]",
-			"rs1 is off or cut off (since 02:59:00): neither its agent nor its services answer; check its power and its network.",
+			"rs1 does not answer (since 02:59:00): it may be off or cut off, and neither its agent nor its services answer; check its power and its network.",
 		},
 		{
 			"the primary", func(s site) {
@@ -67,7 +67,7 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 				s.web.Sum = 1
 				s.powerOff()
 			}, "machine_off [service_down] [agent_silent]",
-			"rs1 is off or cut off (since 02:59:00): web has no real server left; check its power and its network.",
+			"rs1 does not answer (since 02:59:00): it may be off or cut off, and web has no real server left; check its power and its network.",
 		},
 		{"the quorum", func(s site) { s.web.Needed = 2; s.powerOff() }, "machine_off [server_down] [quorum_lost] [agent_silent]", ""},
 		{"it is a director too", func(s site) {

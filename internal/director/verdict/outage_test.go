@@ -50,7 +50,8 @@ func TestPeerGaveWay(t *testing.T) {
 	} {
 		s := fullNATMaster()
 		row.change(s)
-		named := func(p status.Problem) bool { return p.What == "192.0.2.1 gave way, and lb2 took over VI_1" }
+		const headline = "The priority of 192.0.2.1 fell to 1, and lb2 took over VI_1"
+		named := func(p status.Problem) bool { return p.What == headline }
 		if got := slices.ContainsFunc(Of(s).Problems, named); got != row.want {
 			t.Errorf("%s: reported: %v", name, got)
 		}
