@@ -42,7 +42,7 @@ func TestClientsSeen(t *testing.T) {
 				f.vips[s.Addr.Addr()] = vipState{standby: i < p.standby}
 			}
 
-			if got := w.update(f); got != p.want {
+			if _, got := w.update(f, nil); got != p.want {
 				t.Errorf("%s, second %d: got %q, want %q", name, p.second, got, p.want)
 			}
 		}

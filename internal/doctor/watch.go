@@ -90,6 +90,7 @@ type Result struct {
 	// Acquitted identifies the servers that serve their clients and ignore the probes.
 	Acquitted []string
 	Clients   status.Clients
+	Bases     status.Bases  // without the results of client_check
 	Blind     error         // why the poll has missed connections, probes or netfilter's rules; the problems stand
 	Work      time.Duration // how long it took, without waiting for answers
 }
@@ -142,7 +143,8 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 	}
 
 	began = time.Now()
-	r := Result{Blind: errors.Join(lookErr, sampleErr, probeErr, rulesErr), Clients: w.clients.update(f)}
+	r := Result{Blind: errors.Join(lookErr, sampleErr, probeErr, rulesErr)}
+	r.Bases, r.Clients = w.clients.update(f, w.source)
 	r.Problems = w.lasting(f.At, append(slices.DeleteFunc(f.judge(checkWeights), SourceNAT(f)), f.incomplete(r.Blind)...))
 	w.setUps = f.setUps(w.setUps)
 	r.Problems = append(r.Problems, f.afterChanges(w.setUps, r.Problems)...)

@@ -1,9 +1,10 @@
 package status
 
-// Clients says whether a director has lately seen a client. Health checks and probes are no clients.
+// Clients says whether a director or a proxy has lately seen a client. Its own health checks and probes are no clients.
 type Clients string
 
-// The values of Clients. It is empty without a virtual service, and for a director of 0.3.0 or earlier.
+// The values of Clients. It is empty without a virtual service, for a director of 0.3.0 or earlier, and
+// for a proxy of 0.4.0 or earlier.
 const (
 	ClientsSeen    Clients = "seen"
 	ClientsNone    Clients = "none"

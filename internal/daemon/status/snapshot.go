@@ -48,6 +48,9 @@ type Snapshot struct {
 	Discoveries []Discovery `json:"discover,omitempty"`
 	// ClientChecks has the results of client_check, for the services that this director forwards.
 	ClientChecks []ClientCheck `json:"client_checks,omitempty"`
+	// RestsOn says for each service what the last five minutes have shown: "request" if a request of client_check has
+	// succeeded, "packets" if only packets of clients were seen, "nothing", or "standby". Drover 0.4.0 leaves it out.
+	RestsOn Bases `json:"rests_on,omitempty"`
 	// Zone is absent without a dns_zone block.
 	Zone *Zone `json:"dns_zone,omitempty"`
 	// Diagnosis has the problems that the doctor's checks have found. They are reported in the verdict.

@@ -13,6 +13,8 @@ type Verdict struct {
 	More     int       `json:"more,omitempty"`                                                    // how many more problems did not fit into the list
 	// Clients says whether a client was seen in the last five minutes. Without one, "ok" rests on checks and probes.
 	Clients Clients `json:"clients,omitempty" jsonschema:"enum=seen,enum=none,enum=standby"`
+	// RestsOn counts the services by what is known of their clients. A proxy and Drover 0.4.0 leave it out.
+	RestsOn BasisCounts `json:"rests_on,omitzero"`
 }
 
 // A Level says how bad a problem is.

@@ -89,6 +89,7 @@ func (p *Part) Status() any {
 		s.Clients = status.ClientsNone
 		if last != nil {
 			s.Clients = cmp.Or(last.Clients, s.Clients)
+			s.RestsOn = last.Bases.WithRequests(s.ClientChecks, s.At)
 			s.Diagnosis = last.Problems
 			s.Acquitted = last.Acquitted
 		}

@@ -27,6 +27,7 @@ func Of(s *status.Snapshot) status.Verdict {
 		Problems: problems,
 		More:     all - len(problems),
 		Clients:  clientsOf(s),
+		RestsOn:  countBases(s),
 	}
 
 	if all > 0 {
