@@ -41,6 +41,7 @@ type Status struct {
 	bufferFault, passwordFault forward.Fault
 	shortages                  map[status.Code]time.Time // when each last failed a client
 
+	clients  status.Clients
 	failures []traffic.Failure
 	problems []status.Problem // every problem, even if the verdict has no room for it
 }
@@ -92,6 +93,12 @@ func (p *Proxy) Status() *Status {
 	s.Recent, s.failures = p.meter.Recent(now)
 	s.bufferFault, s.passwordFault = p.handler.Faults()
 	s.AccessLog = p.accessLog.Status()
+
+	// The meter counts a download or a tunnel only at its end.
+	s.clients = status.ClientsNone
+	if s.Connections.Open > 0 || p.meter.HadRequests(now, status.Lately) {
+		s.clients = status.ClientsSeen
+	}
 
 	s.shortages = map[status.Code]time.Time{
 		problem.ProxyOutOfFiles:  slots.LastShortage(slots.Files),

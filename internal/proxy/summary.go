@@ -31,11 +31,13 @@ type Summary struct {
 	Config   string           `json:"config,omitempty"` // the file; absent if flags configure the proxy
 	Problems []status.Problem `json:"problems"`
 	Error    string           `json:"error,omitempty"` // why the proxy has not answered; the rates are unknown then
+	// Clients says whether the proxy has had a client in the last five minutes. Drover 0.4.0 leaves it out.
+	Clients status.Clients `json:"clients,omitempty" jsonschema:"enum=seen,enum=none"`
 }
 
 func (p *Proxy) getSummary(context.Context, control.None) (Summary, error) {
 	s := p.Status()
-	summary := Summary{Config: s.Config, Problems: s.Verdict.Problems}
+	summary := Summary{Config: s.Config, Problems: s.Verdict.Problems, Clients: s.Verdict.Clients}
 	summary.Name = s.Name
 	summary.Recent = s.Recent
 	summary.Sites, summary.MoreSites = p.meter.Sites(s.At, traffic.Query{}, status.MaxProxySites)

@@ -38,6 +38,7 @@ func judge(s *Status, f *facts) {
 		Sentence: healthySentence(s),
 		Problems: s.problems[:shown],
 		More:     len(s.problems) - shown,
+		Clients:  s.clients,
 	}
 
 	if shown == 0 {
