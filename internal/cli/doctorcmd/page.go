@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/cli/human"
 	"github.com/drover-lvs/drover/internal/cli/ui"
+	"github.com/drover-lvs/drover/internal/cli/view"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor/examine"
 )
@@ -36,10 +37,12 @@ func (d *doctorPage) text(s ui.Style, text string) {
 
 // labelled prints a label, and a text that is wrapped at the column indent.
 func (d *doctorPage) labelled(label ui.Cell, indent int, text ui.Cell) {
-	lead := d.p.Styled(label.Style, label.Text) + strings.Repeat(" ", max(0, indent-ui.Width(label.Text)))
-	for _, line := range wrapMixed(text.Text, ui.ScreenWidth-indent) {
-		d.err = cmp.Or(d.err, d.p.Printf("%s%s\n", lead, d.p.Styled(text.Style, line)))
-		lead = strings.Repeat(" ", indent)
+	d.lines(d.p.Labelled(label, indent, text))
+}
+
+func (d *doctorPage) lines(lines []string) {
+	for _, line := range lines {
+		d.err = cmp.Or(d.err, d.p.Printf("%s\n", line))
 	}
 }
 
@@ -117,18 +120,13 @@ func (d *doctorPage) scope(r *examine.Report) string {
 }
 
 // each shows the problems, which are sorted by code, and counts those beyond mostOfAKind.
-func (d *doctorPage) each(problems []status.Problem, show func(*status.Problem, status.Words)) {
+func (d *doctorPage) each(problems []status.Problem, show func(*status.Problem)) {
 	run := 0
 	for i := range problems {
 		p := &problems[i]
 		run++
 		if run <= mostOfAKind {
-			show(p, status.Words{
-				What:     d.say(p.What, p.Chinese.What),
-				Why:      d.say(p.Why, p.Chinese.Why),
-				Advice:   d.say(p.Advice, p.Chinese.Advice),
-				Evidence: d.say(p.Evidence, p.Chinese.Evidence),
-			})
+			show(p)
 		}
 
 		if i+1 < len(problems) && problems[i+1].Code == p.Code {
@@ -151,34 +149,15 @@ func (d *doctorPage) more(n int) {
 	})
 }
 
-func (d *doctorPage) finding(p *status.Problem, w status.Words) {
-	const indent = 12
-	level := map[status.Level]ui.Cell{
-		status.Critical: {Text: d.say("CRITICAL", "严重"), Style: ui.Red},
-		status.Warning:  {Text: d.say("WARNING", "警告"), Style: ui.Yellow},
-		status.Notice:   {Text: d.say("NOTICE", "提示"), Style: ui.Faint},
-	}[p.Level]
-
-	if p.Director != "" {
-		w.What = d.say("On "+p.Director+": ", p.Director+" 上：") + w.What
-	}
+func (d *doctorPage) finding(p *status.Problem) {
+	finding := view.Finding{Problem: p, Chinese: d.chinese}
 
 	d.blank()
-	d.labelled(level, indent, ui.Cell{Text: w.What, Style: ui.Bold})
-
-	why := d.say("Cause", "原因")
-	advice := d.say("Cure", "处理")
-	if len(p.Causes) > 0 {
-		why = d.say("Causes", "可能原因")
-		advice = d.say("Check", "排查")
-	}
-
-	for _, row := range [][2]string{{d.say("Evidence", "证据"), w.Evidence}, {why, w.Why}, {advice, w.Advice}} {
-		d.labelled(ui.Cell{Text: "  " + row[0], Style: ui.Faint}, indent, ui.Cell{Text: row[1]})
-	}
+	d.lines(finding.Lines(d.p))
 }
 
-func (d *doctorPage) moveNote(_ *status.Problem, w status.Words) {
+func (d *doctorPage) moveNote(p *status.Problem) {
+	w := view.WordsOf(p, d.chinese)
 	text := w.What
 	if w.Evidence != "" {
 		text += d.say(" ("+w.Evidence+")", "（"+w.Evidence+"）")
@@ -230,7 +209,7 @@ func (d *doctorPage) repairs(repairs []examine.Repair) {
 
 	d.text(ui.Bold, d.say("These repairs are safe:", "以下修复是安全的："))
 	for _, r := range repairs {
-		for _, line := range wrapMixed(`"`+r.Command+`"`, ui.ScreenWidth-2) { // the quotes make it wrap as a command
+		for _, line := range ui.WrapMixed(`"`+r.Command+`"`, ui.ScreenWidth-2) { // the quotes make it wrap as a command
 			d.err = cmp.Or(d.err, d.p.Printf("  %s\n", strings.Trim(line, `"`)))
 		}
 	}

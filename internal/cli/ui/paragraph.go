@@ -26,3 +26,14 @@ func (p *Printer) Paragraph(s Style, text, hanging string) error {
 
 	return p.Printf("%s\n", p.Styled(s, strings.Join(lines, "\n")))
 }
+
+// Labelled returns the lines of a label, and of a text that is wrapped at the column indent. An empty text has none.
+func (p *Printer) Labelled(label Cell, indent int, text Cell) (lines []string) {
+	lead := p.Styled(label.Style, label.Text) + strings.Repeat(" ", max(0, indent-Width(label.Text)))
+	for _, line := range WrapMixed(text.Text, ScreenWidth-indent) {
+		lines = append(lines, lead+p.Styled(text.Style, line))
+		lead = strings.Repeat(" ", indent)
+	}
+
+	return lines
+}

@@ -43,6 +43,7 @@ func Pool(out *ui.Screen, s *status.Snapshot, v *status.VirtualStatus) {
 		ui.Cell{Text: v.Scheduler + " " + v.Forwarding},
 		ui.Cell{Text: quorum, Style: shade},
 	)
+	showBases(out, s.RestsOn, v.Service)
 
 	rows := [][]ui.Cell{ui.Header("SERVER", "STATE", "#WEIGHT", "SINCE", "")}
 	for i := range v.Servers {

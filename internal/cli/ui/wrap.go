@@ -1,11 +1,10 @@
-package doctorcmd
+package ui
 
 import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/drover-lvs/drover/internal/cli/ui"
 	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
@@ -25,10 +24,10 @@ const (
 	unbroken
 )
 
-// wrapMixed wraps English and Chinese text into lines of at most width columns. A quoted command stays on one line if
+// WrapMixed wraps English and Chinese text into lines of at most width columns. A quoted command stays on one line if
 // it fits on one. Otherwise its lines end with a backslash, so that it can be pasted into a shell. For the same reason,
 // a command's word is never split, even if it is too wide.
-func wrapMixed(text string, width int) (lines []string) {
+func WrapMixed(text string, width int) (lines []string) {
 	text = strings.Join(strings.FieldsFunc(text, func(c rune) bool { return c == ' ' || !unicode.IsPrint(c) }), " ")
 	rules := wrapRules(text, width)
 	line := ""
@@ -40,7 +39,7 @@ func wrapMixed(text string, width int) (lines []string) {
 			room -= 2
 		}
 
-		if line != "" && ui.Width(line+strings.TrimRight(word, " ")) > room {
+		if line != "" && Width(line+strings.TrimRight(word, " ")) > room {
 			line = strings.TrimRight(line, " ")
 			if rules[begin] == inCommand {
 				line += ` \`
@@ -51,7 +50,7 @@ func wrapMixed(text string, width int) (lines []string) {
 
 		splittable := rules[begin] == inProse && !strings.Contains(word, `"`)
 		line += word
-		for splittable && ui.Width(strings.TrimRight(line, " ")) > width {
+		for splittable && Width(strings.TrimRight(line, " ")) > width {
 			head := firstColumns(line, width)
 			lines = append(lines, head)
 			line = line[len(head):]
@@ -78,7 +77,7 @@ func wrapRules(text string, width int) []wrapRule {
 	for _, at := range quotedCommand.FindAllStringIndex(text, -1) {
 		begin := at[0]
 		command := text[at[0]:at[1]]
-		if ui.Width(command)+2 <= width {
+		if Width(command)+2 <= width {
 			mark(begin, at[1], unbroken)
 			continue
 		}
@@ -89,7 +88,7 @@ func wrapRules(text string, width int) []wrapRule {
 		}
 
 		for part := range strings.SplitAfterSeq(command, "&& ") { // the commands of a list
-			if ui.Width(part)+1 <= width {
+			if Width(part)+1 <= width {
 				mark(begin, begin+len(part), unbroken)
 			}
 			begin += len(part)
@@ -126,7 +125,7 @@ func mayBreak(previous, next rune, rule wrapRule) bool {
 		return false
 	}
 
-	besideChinese := ui.Width(string(previous)) > 1 || ui.Width(string(next)) > 1
+	besideChinese := Width(string(previous)) > 1 || Width(string(next)) > 1
 	return previous == ' ' || (rule == inProse && besideChinese)
 }
 
@@ -134,7 +133,7 @@ func mayBreak(previous, next rune, rule wrapRule) bool {
 func firstColumns(text string, width int) string {
 	end := 0
 	for _, c := range text {
-		width -= ui.Width(string(c))
+		width -= Width(string(c))
 		if width < 0 {
 			break
 		}
