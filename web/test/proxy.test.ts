@@ -122,3 +122,15 @@ test('the Doctor screen names a cause, with its evidence and a command', async (
   await page.setViewportSize(phone);
   await picture(page, 'doctor-findings-phone-dark-zh');
 });
+
+test('a proxy that has seen no client says so', async () => {
+  await configure('director1', (text) => text + blocks);
+  run('director1', process.env.DROVER ?? '', 'proxy', '-f', configFile('director1'), '--state', `${folder}/proxy-idle`);
+
+  const page = await open('sites');
+  await shows(page.locator('.verdict'), /No problem found in 1 proxy.*No client was seen lately/);
+  await picture(page, 'sites-idle');
+
+  await on('director1', 'curl -s -o /dev/null -H Host:shop.example http://127.0.0.1:8070/');
+  await shows(page.locator('.verdict'), /status of 5xx\.$/);
+});

@@ -1,1 +1,1 @@
-import{Dn as e,kn as t,yn as n}from"./app.js";var r=t(`<tr aria-hidden="true"></tr>`);function i(t,i){var a=r();n(a,()=>e=>void(e.style.height=`${i.height}px`)),e(t,a)}export{i as t};
+import{An as e,On as t,bn as n}from"./app.js";var r=e(`<tr aria-hidden="true"></tr>`);function i(e,i){var a=r();n(a,()=>e=>void(e.style.height=`${i.height}px`)),t(e,a)}export{i as t};

@@ -1,1 +1,1 @@
-import{Bn as e,Dn as t,Hn as n,bn as r,er as i,kn as a,pn as o}from"./app.js";var s=a(`<div class="scroll" role="group" tabindex="0"><!></div>`);function c(a,c){var l=s(),u=n(l);r(u,()=>c.children),i(l),e(()=>o(l,`aria-label`,c.label)),t(a,l)}export{c as t};
+import{An as e,On as t,Un as n,Vn as r,mn as i,tr as a,xn as o}from"./app.js";var s=e(`<div class="scroll" role="group" tabindex="0"><!></div>`);function c(e,c){var l=s(),u=n(l);o(u,()=>c.children),a(l),r(()=>i(l,`aria-label`,c.label)),t(e,l)}export{c as t};

@@ -2,6 +2,8 @@ import type { Schemas } from './api';
 
 /** A shape of health. "idle" is up but takes nothing new; "out" is down and disabled. */
 export type Health = 'up' | 'risk' | 'down' | 'idle' | 'out' | 'unknown';
+/** What the last five minutes have shown of a service's clients. */
+export type Basis = 'request' | 'packets' | 'nothing' | 'standby';
 export type Traffic = Schemas['MonitorTraffic'];
 
 /** A real server in one service. */
@@ -30,6 +32,8 @@ export interface Service {
   /** Absent if ipvsadm made the service. */
   virtual?: Schemas['VirtualStatus'];
   traffic?: Traffic;
+  /** Absent if the director does not say. */
+  basis?: Basis;
 }
 
 /** Sorts the worst first. */
@@ -66,7 +70,11 @@ export function servicesOf(view: Schemas['MonitorView']): Service[] {
   }
   const counted = view.services ?? {};
   const keys = new Set([...virtuals.keys(), ...Object.keys(counted)]);
-  return [...keys].map((key) => serviceOf(key, virtuals.get(key), counted[key]));
+  const bases = view.status?.rests_on as Record<string, Basis> | undefined;
+  return [...keys].map((key) => ({
+    ...serviceOf(key, virtuals.get(key), counted[key]),
+    basis: bases && (bases[key] ?? 'nothing'),
+  }));
 }
 
 function serviceOf(key: string, virtual?: Schemas['VirtualStatus'], traffic?: Schemas['MonitorServiceTraffic']): Service {

@@ -7,6 +7,7 @@
   import { live } from '../lib/live.svelte';
   import { href } from '../lib/route.svelte';
   import { narrow } from '../lib/settings.svelte';
+  import { basisNote } from '../services/basis';
   import { t as serviceWords } from '../services/words';
   import Empty from '../ui/Empty.svelte';
   import Legend from '../ui/Legend.svelte';
@@ -42,7 +43,13 @@
   });
 </script>
 
-<Verdict problems={problems()} calm={served} health={all && up === all && sure ? 'up' : 'unknown'} {summary} />
+<Verdict
+  problems={problems()}
+  calm={served}
+  health={all && up === all && sure ? 'up' : 'unknown'}
+  {summary}
+  basis={basisNote(live.services)}
+/>
 <main id="main" class="split">
   <div class="stack">
     {#if all}

@@ -27,6 +27,7 @@
 <dl class="line">
   {@render fact(t.service, `${service.protocol} ${service.address} ${virtual?.group ?? ''}`)}
   {@render fact(t.director, carrierNames(live.directors, service.vip).join(', ') || unknown)}
+  {@render fact(t.proof, service.basis && t.bases[service.basis])}
   {@render fact(t.scheduler, virtual?.scheduler ?? rule?.scheduler)}
   {@render fact(t.forward, virtual?.forwarding ?? rule?.servers?.[0]?.forwarding)}
   {@render fact(t.persistence, rule && (rule.persistence_seconds ? duration(rule.persistence_seconds) : t.off))}

@@ -4,13 +4,13 @@
   import Herd from '../ui/Herd.svelte';
   import { t } from './words';
 
-  let { service }: { service: Service } = $props();
+  let { service, room = 10 }: { service: Service; room?: number } = $props();
 </script>
 
 <span class={['count', { warn: service.health === 'risk', bad: service.health === 'down' }]}>
   {t.of(service.serving, service.servers.length)}
 </span>
-<span class="only-wide" aria-hidden="true"><Herd servers={service.servers} /></span>
+<span class="only-wide" aria-hidden="true"><Herd servers={service.servers} {room} /></span>
 
 <style>
   .count {

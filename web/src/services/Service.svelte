@@ -12,6 +12,7 @@
   import { healthWords } from '../ui/words';
   import { problems, type Problem } from '../verdict/problems';
   import Verdict from '../verdict/Verdict.svelte';
+  import { serviceNote } from './basis';
   import Chart from './Chart.svelte';
   import Facts from './Facts.svelte';
   import ServerTable from './ServerTable.svelte';
@@ -40,6 +41,7 @@
     calm={calm(service.vip === key ? key : service.address)}
     health={service.health}
     summary={t.serving(service.serving, service.servers.length)}
+    basis={serviceNote(service)}
   />
   {#key key}
     <main id="main">

@@ -13,6 +13,7 @@
   import Shape from '../ui/Shape.svelte';
   import Spark from '../ui/Spark.svelte';
   import { healthWords } from '../ui/words';
+  import Basis from './Basis.svelte';
   import ByHand from './ByHand.svelte';
   import { figures, weightOf } from './columns';
   import Pool from './Pool.svelte';
@@ -53,9 +54,10 @@
   </td>
   <td class="only-wider">{virtual?.scheduler ?? unknown}</td>
   <td class="only-widest">{virtual?.forwarding ?? unknown}</td>
-  <td><Pool {service} /></td>
+  <td><Pool {service} room={6} /></td>
+  <td class="only-wider"><Basis {service} /></td>
   {@render figureCells(service, service.traffic)}
-  <td class="only-wider"><Spark {curve} width={140} /></td>
+  <td class="only-wider"><Spark {curve} width={112} /></td>
   <td class="n muted only-wider">{count(curve?.peak)}</td>
 {/snippet}
 
@@ -69,6 +71,7 @@
     <Shape health={server.health} label={healthWords[server.health]} />
     <span class="only-wide" aria-hidden="true">{healthWords[server.health]}</span>
   </td>
+  <td class="only-wider"></td>
   {@render figureCells(service, server.traffic)}
   <td class="only-wider" colspan="2" title={server.status?.reason}>
     <ByHand {server} />
@@ -83,13 +86,13 @@
       <th aria-sort={sort ? undefined : 'ascending'}><button onclick={() => route.set('sort', '')}>{t.address}</button></th>
       <th class="w-96 only-widest">{t.director}</th><th class="w-96 only-wider">{t.scheduler}</th><th class="w-72 only-widest">
         {t.forward}
-      </th><th class="w-200">{t.servers}</th>
+      </th><th class="w-160">{t.servers}</th><th class="w-96 only-wider">{t.proof}</th>
       {#each figures as { name, look } (name)}
         <th class={look} aria-sort={sort === name ? 'descending' : undefined}>
           <button onclick={() => route.set('sort', name)}>{t[name]}</button>
         </th>
       {/each}
-      <th class="w-160 only-wider">{t.freshHour}</th><th class="n w-72 only-wider">{t.peak}</th>
+      <th class="w-128 only-wider">{t.freshHour}</th><th class="n w-72 only-wider">{t.peak}</th>
     </tr>
   </thead>
   <tbody {@attach sight.attach}>
@@ -104,7 +107,7 @@
   <tfoot>
     <tr aria-rowindex={rows.length + 2}>
       <td>{t.total}</td><td>{count(services.length)}</td><td class="only-widest" colspan="2"></td><td class="only-wider"></td><td
-      ></td>
+      ></td><td class="only-wider"></td>
       {#each figures as { field, format, look } (field)}<td class={look}>{format(sum(services, field))}</td>{/each}
       <td class="only-wider" colspan="2"></td>
     </tr>

@@ -24,9 +24,10 @@
   const label = (filter: keyof typeof filters) => `${t[filter]} ${count(live.services.filter(filters[filter]).length)}`;
   const vips = $derived(new Set(live.services.map((service) => service.vip)).size);
 
-  const textOf = ({ key, vip, health, virtual, servers }: Service) => [
+  const textOf = ({ key, vip, health, basis, virtual, servers }: Service) => [
     key,
     healthWords[health],
+    basis && t.bases[basis],
     virtual?.group,
     virtual?.scheduler,
     virtual?.forwarding,

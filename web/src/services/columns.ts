@@ -8,7 +8,7 @@ const rate = (value?: number, service?: Service) => count(live.rate(value, servi
 /** The figures of the services' table, in ipvsadm's order. */
 export const figures = [
   { name: 'active', field: 'active', format: count, look: 'n w-72 only-wide' },
-  { name: 'inactive', field: 'inactive', format: count, look: 'n w-96 only-widest' },
+  { name: 'inactive', field: 'inactive', format: count, look: 'n w-72 only-widest' },
   { name: 'fresh', field: 'connections_per_second', format: rate, look: 'n w-72' },
   { name: 'packets', field: 'packets_in_per_second', format: rate, look: 'n w-96 only-widest' },
   {

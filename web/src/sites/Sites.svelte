@@ -23,6 +23,12 @@
   );
   const worst = $derived(own.find(urgent));
   const others = $derived(own.filter((problem) => problem !== worst));
+  // Agents report only the last minute of their proxies.
+  const idle = $derived(
+    local.length > 0 &&
+      local.every(({ clients }) => clients === 'none') &&
+      remote.every(({ proxy }) => !proxy.last_minute.requests),
+  );
   const sum = (measure: 'requests_per_second' | 'status_5xx') => all.reduce((n, proxy) => n + proxy.last_minute[measure], 0);
   const [health, title] = $derived.by(() => {
     if (proxies.error) return ['unknown', t.old(proxies.error)] as const;
@@ -37,6 +43,7 @@
     {#if all.length && !proxies.error && !local.some(({ error }) => error)}
       <p>{t.summary(perSecond(sum('requests_per_second')), sum('status_5xx'))}</p>
     {/if}
+    {#if idle && !worst && !proxies.error}<p>{t.noClient}</p>{/if}
     {#if live.stale && !proxies.error}<p>{t.noDirector}</p>{/if}
   </Banner>
 {/if}

@@ -17,8 +17,16 @@
     problems: all,
     calm,
     summary,
+    basis = '',
     health = 'up',
-  }: { problems: Problem[]; calm: string; summary: string; health?: Health } = $props();
+  }: {
+    problems: Problem[];
+    calm: string;
+    summary: string;
+    /** What the calm title rests on. */
+    basis?: string;
+    health?: Health;
+  } = $props();
 
   const longestTitle = 150;
   const problems = $derived(findingsOf(all));
@@ -36,6 +44,7 @@
 
 <Banner health={worst ? healthOf(worst) : health} title={clipped ? `${title.slice(0, longestTitle)}…` : title}>
   <p><Text text={summary} /></p>
+  {#if basis && !worst}<p><Text text={basis} /></p>{/if}
   {#if first}<p><Text text={worst ? wordsOf(worst).advice : wordsOf(first).sentence + t.stop} /></p>{/if}
   {#snippet actions()}
     {#if first}<ProblemActions problem={first} />{/if}
