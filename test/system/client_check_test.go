@@ -60,6 +60,8 @@ virtual_server 192.0.2.100 53 {
 	c.run("director2", "drover reload")
 	c.run("director1", "drover reload")
 	c.prints("director1", "drover doctor", `udp://echo:53 was served through UDP 192\.0\.2\.100:53:\s+- to lvs2`)
+	c.prints("director1", "drover status", `:udp:53 .*\n  A real request has succeeded\.\n`)
+	c.prints("director2", "drover status --json", `"udp/192\.0\.2\.100:53": "standby"`)
 
 	// Each real server has the VIP too, and gets some of its own requests back.
 	c.startAgent("rs1", "agent.key", "")
@@ -70,4 +72,13 @@ virtual_server 192.0.2.100 53 {
 	// A program that listens on all addresses replies like this.
 	c.run("rs2", "nft add table ip t; add chain ip t c { type filter hook postrouting priority 0; }; add rule ip t c udp sport 53 ip saddr set 192.0.2.12")
 	c.prints("director1", "drover status --wide", `returns\s+a\s+reply\s+from\s+192\.0\.2\.12\s+through\s+UDP\s+192\.0\.2\.100:53\s+\(server\s+rs2\)`)
+
+	// Without a request that succeeds, the check's own packets prove nothing. A client's are seen.
+	c.run("rs1", "nft add table ip t; add chain ip t c { type filter hook postrouting priority 0; }; add rule ip t c udp sport 53 ip saddr set 192.0.2.11")
+	c.write(c.file, strings.Replace(c.run("director1", "cat "+c.file), "udp://echo", "udp://other", 1)) // forgets that it passed
+	c.run("director1", "drover reload")
+	c.prints("director1", "drover status", `(?s)udp://other:53 .*:udp:53 [^\n]*\n  No client was seen\.\n`)
+
+	c.run("client", "bash -c echo>/dev/udp/192.0.2.100/53")
+	c.prints("director1", "drover status", `:udp:53 .*\n  Only packets were seen\.\n`)
 }

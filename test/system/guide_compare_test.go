@@ -13,7 +13,7 @@ import (
 var (
 	clock    = regexp.MustCompile(`^\d\d:\d\d:\d\d\.\d{3} `)
 	moment   = regexp.MustCompile(`(\d{4}-\d\d-\d\d|\bby) \d\d:\d\d:\d\d`)
-	began    = regexp.MustCompile(`\b\d\d:\d\d:\d\d\)`) // of a problem
+	began    = regexp.MustCompile(`\b\d\d:\d\d:\d\d(\)| \()`) // of a problem
 	duration = regexp.MustCompile(`\b\d+(\.\d+)? ?(ms|µs|s|m(\d+s)?|h(\d+m)?(\d+s)?)\b`)
 	fraction = regexp.MustCompile(`\b\d+\.\d+(e[+-]\d+)?$`)
 	held     = regexp.MustCompile(`_connections \d+$`) // in the table now, also those that are over

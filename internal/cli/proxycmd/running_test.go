@@ -29,7 +29,8 @@ func TestCommandsActOnProxies(t *testing.T) {
 		status int
 		want   string
 	}{
-		{"status", 0, "has not tried 2 servers yet.\nNo director is running"},
+		{"status", 0, "has not tried 2 servers yet.\nNo client was seen lately"},
+		{"status", 0, "gets through.\nNo director is running"},
 		{"proxy status --json", 2, "--name one or two"},
 		{"proxy status --json --name two", 0, `"sites": 0`},
 		{"server disable 192.0.2.99", 1, "no such real server"},
