@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/deploy/host"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
@@ -43,7 +42,7 @@ type Request struct {
 func Init(ctx context.Context, d *host.Dialer, r Request) (site.Site, survey.Machines, error) {
 	s := r.Site
 	s.Closed = true
-	s.Alerts = config.AlertIncidents
+	s.Alerts = "incidents"
 
 	if err := askFirst(&s, r.Ask); err != nil {
 		return s, nil, err

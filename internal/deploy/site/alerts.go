@@ -5,7 +5,6 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 )
 
@@ -47,7 +46,7 @@ var alertKeywords = keyword.Table[Site]{
 		Help:    "sends alerts to the URL in this secret file. A robot's secret for signing follows the URL",
 	},
 	value("alerts", "incidents|events", "whether mail and web hooks get one message for each incident, or every event",
-		OneOf(config.AlertIncidents, config.AlertEvents), func(s *Site) *string { return &s.Alerts }),
+		OneOf("incidents", "events"), func(s *Site) *string { return &s.Alerts }),
 }
 
 var mailKeywords = keyword.Table[Mail]{

@@ -14,7 +14,7 @@ export interface Entry {
   health?: Health;
 }
 
-const details = ['check', 'weight', 'vrrp_news', 'vrrp_group', 'problem'];
+const details = ['check', 'weight', 'vrrp_news', 'vrrp_group', 'problem', 'incident'];
 const shapes: Record<string, Health> = {
   UP: 'up',
   ANSWERS: 'up',
