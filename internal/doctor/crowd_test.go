@@ -14,7 +14,7 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-var weekSeed = flag.Uint64("week-seed", 1, "draws the traffic of TestSlowWeek")
+var weekSeed = flag.Uint64("week-seed", 1, "draws the traffic of TestSoakWeek")
 
 func TestOnlyACrowdIsMissed(t *testing.T) {
 	t.Parallel()
@@ -80,8 +80,8 @@ func TestFullPoolsAreNoFall(t *testing.T) {
 	})
 }
 
-// TestSlowWeek replays a week of a healthy site in each of three sizes. It must raise no warning.
-func TestSlowWeek(t *testing.T) {
+// TestSoakWeek replays a week of a healthy site in each of three sizes. It must raise no warning.
+func TestSoakWeek(t *testing.T) {
 	tier.Slow(t)
 
 	for name, peak := range map[string]float64{"tiny": 0.05, "small": 1, "busy": 8} {
