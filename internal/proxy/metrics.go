@@ -25,6 +25,7 @@ var (
 	problemCount    = traffic.Metric("problems", "Problems that the verdict names.", "code", "level")
 	openConnections = traffic.Metric("connections", "Open connections of clients.")
 	connectionLimit = traffic.Metric("connections_limit", "Connections of clients that may be open at once.")
+	evictions       = traffic.Metric("connections_evicted_total", "Idle connections that were closed to make room for a new client.")
 	lostLines       = traffic.Metric("access_log_lost_lines_total", "Lines that could not be written to the access log.")
 	certificateEnd  = traffic.Metric("certificate_expiry_timestamp_seconds", "When the certificate expires; 0 if none is issued yet.", "name", "file")
 	poolQuorum      = traffic.Metric("pool_quorum", "1 if the pool has its quorum.", "pool")
@@ -80,6 +81,7 @@ func (c collector) Collect(out chan<- prometheus.Metric) {
 	gauge(reloadOK, oneIf(s.Reload.Error == ""))
 	gauge(openConnections, s.Connections.Open)
 	gauge(connectionLimit, s.Connections.Limit)
+	counter(evictions, s.Connections.Evicted)
 	counter(lostLines, s.AccessLog.Lost)
 
 	problems := map[[2]string]int{}

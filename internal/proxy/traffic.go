@@ -75,6 +75,13 @@ func (p *Proxy) forgetServers(s *Status) {
 	p.meter.KeepServers(current)
 }
 
+var symptomCodes = map[traffic.Symptom]status.Code{
+	traffic.ServerErrors: problem.ProxySiteFailing,
+	traffic.Masked:       problem.ProxySiteMasked,
+	traffic.Unanswered:   problem.ProxySiteUnanswered,
+	traffic.Cut:          problem.ProxySiteCut,
+}
+
 // judgeTraffic must run after judgePools, because a pool's problem may be the cause of a site's.
 func judgeTraffic(s *Status, _ *facts) {
 	causes := map[string]string{}
@@ -85,12 +92,7 @@ func judgeTraffic(s *Status, _ *facts) {
 	}
 
 	for _, failure := range s.failures {
-		code := problem.ProxySiteFailing
-		if failure.Partial {
-			code = problem.ProxySiteUnanswered
-		}
-
-		s.add(code, time.Time{}, status.Values{
+		s.add(symptomCodes[failure.Symptom], time.Time{}, status.Values{
 			"site":     failure.Site,
 			"errors":   strconv.FormatUint(failure.Errors, 10),
 			"requests": strconv.FormatUint(failure.Requests, 10),

@@ -47,6 +47,7 @@ func TestTrafficIsRecorded(t *testing.T) {
 	for _, line := range []string{
 		`requests_total{code="5xx",site="*"} 10`, `latency_seconds_count{site="*"} 10`, `problems{code="proxy_site_failing",level="critical"} 1`,
 		`server_responses_total{code="5xx",pool="web",server="` + addressOf(broken) + `"} 10`, `pool_quorum{pool="web"} 1`,
+		`connections_evicted_total 0`,
 	} {
 		expect(t, line, strings.Contains(text, "\ndrover_proxy_"+line+"\n"), true)
 	}

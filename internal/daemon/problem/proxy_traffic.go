@@ -10,6 +10,8 @@ import (
 const (
 	ProxySiteFailing    status.Code = "proxy_site_failing"
 	ProxySiteUnanswered status.Code = "proxy_site_unanswered"
+	ProxySiteMasked     status.Code = "proxy_site_masked"
+	ProxySiteCut        status.Code = "proxy_site_cut"
 	ProxyLogLost        status.Code = "proxy_log_lost"
 	ProxyClosed         status.Code = "proxy_closed"
 )
@@ -27,9 +29,19 @@ var proxyTraffic = []Kind{
 		Text{"站点 $site 的大部分请求失败", "最近一分钟的 $requests 个请求中有 $errors 个返回 5xx", `请在 $machine 上运行 "drover proxy sites"，并查看服务器的日志`},
 	},
 	{
+		ProxySiteMasked, status.Warning, Here,
+		Text{"Most requests for the site $site end in an error page", "$errors of $requests in the last minute failed with 5xx, which error_page hides behind another status", "read the servers' logs, and the proxy's on $machine"},
+		Text{"站点 $site 的大部分请求转到了错误页", "最近一分钟的 $requests 个请求中有 $errors 个出现 5xx，error_page 改写了状态码", "请查看服务器的日志和 $machine 上代理的日志"},
+	},
+	{
 		ProxySiteUnanswered, status.Warning, Here,
 		Text{"Some requests for the site $site get no answer", "$errors of $requests in the last minute broke or timed out at a server", "read the proxy's log on $machine, and the servers' logs"},
 		Text{"站点 $site 的部分请求没有得到应答", "最近一分钟的 $requests 个请求中有 $errors 个在服务器上中断或超时", "请查看 $machine 上代理的日志和服务器的日志"},
+	},
+	{
+		ProxySiteCut, status.Warning, Here,
+		Text{"Responses of the site $site are cut off", "$errors of $requests in the last minute broke off while their clients were reading", "read the proxy's log on $machine"},
+		Text{"站点 $site 的响应被截断", "最近一分钟的 $requests 个响应中有 $errors 个在客户端接收途中中断", "请查看 $machine 上代理的日志"},
 	},
 	{
 		ProxyLogLost, status.Warning, Here,

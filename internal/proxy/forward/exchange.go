@@ -88,7 +88,7 @@ func (x *exchange) end() {
 	x.Total = time.Since(x.Start)
 	x.BytesIn += x.in.size
 
-	failed := x.Status >= http.StatusInternalServerError || x.out.cut
+	failed := x.Status >= http.StatusInternalServerError || x.out.cut || x.Masked
 	if failed && x.Err != nil && x.Status != StatusClientLeft {
 		x.handler.logFailure(&x.Record)
 	}
@@ -209,6 +209,7 @@ func (x *exchange) abort(err error) {
 		}
 	} else if x.out.err == nil {
 		x.out.cut = !x.clientLeft()
+		x.Cut = x.out.cut && !x.expectsCut(err)
 		_ = x.out.Flush() // the client gets an error either way
 	}
 

@@ -31,6 +31,7 @@ type attempt struct {
 	reused    bool        // the connection has carried a request before
 	reported  bool        // passive health has the result
 	recovered bool        // a stale response stands in
+	openEnded bool        // the response's body has no length
 	hang      *time.Timer // nil without a hang time
 
 	repeats      int // earlier attempts that reached a server
@@ -131,10 +132,11 @@ func (x *exchange) endAttempt(err error) {
 	failed := a.outcome == upstream.Failed || a.outcome == upstream.Lost
 	_, bodyErr := x.in.state()
 
-	// A failure on the client's side must not count against the server.
+	// A failure on the client's side must not count against the server, nor the end of a silent stream.
 	if failed {
 		clientFailed := bodyErr != nil || x.out.err != nil || x.clientLeft() || x.callExpired()
-		if clientFailed {
+		streamEnded := x.out.cut && !x.Cut
+		if clientFailed || streamEnded {
 			a.outcome = upstream.Canceled
 		}
 	}

@@ -39,6 +39,12 @@ type Record struct {
 	Connect, FirstByte, Total time.Duration
 	Err                       error // why the request failed or its response was cut
 
+	// Cut is true if the body broke off, and neither the client nor the end of an open stream explains that.
+	Cut bool
+	// Masked is true if the request failed with a 5xx, and an error page took its place. Status may be any.
+	Masked     bool
+	MaskedPool string // Pool at the time of that failure
+
 	id string
 }
 

@@ -36,6 +36,7 @@ func (x *exchange) relay(status int, length int64, body responseBody) {
 	w := x.attempt.w
 	h := w.Header()
 	dropHopByHop(h)
+	x.attempt.openEnded = length < 0
 
 	f := x.newFeed(body, status, h)
 	defer f.close()

@@ -129,6 +129,7 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 
 	d.pending = true
 	d.usedErrorPage = true
+	x.noteMasked()
 
 	// StatusOfTarget is negative. It becomes 0, which leaves the next response's status as it is.
 	d.status = max(cmp.Or(p.Status, status), 0)
@@ -140,6 +141,15 @@ func (x *exchange) followErrorPage(status int, h *message.Header) bool {
 	}
 
 	return true
+}
+
+// noteMasked records the failure that an error page is about to replace. A 5xx that a rule answers on purpose is none.
+func (x *exchange) noteMasked() {
+	deliberate := x.out.own && x.Err == nil
+	if x.Status >= http.StatusInternalServerError && !deliberate {
+		x.Masked = true
+		x.MaskedPool = x.Pool
+	}
 }
 
 // withhold prepares the proxy's own text for a server's error that has got no error page, and must not reach the

@@ -38,7 +38,9 @@ type sample struct {
 	at, latency   time.Duration // at is when the request ended, since the Meter's start
 	class, bucket int
 	in, out       int64
-	unanswered    bool // a server accepted it, and the client got the proxy's 502 or 504
+	unanswered    bool // a server accepted it, and the client got the proxy's 502 or 504, or an error page for that
+	masked        bool // it failed with a 5xx, and the client got another status
+	cut           bool // its response broke off
 }
 
 func sampleOf(r *forward.Record, started time.Time) sample {
@@ -49,9 +51,12 @@ func sampleOf(r *forward.Record, started time.Time) sample {
 		class:   classOf(r.Status),
 		in:      r.BytesIn,
 		out:     r.BytesOut,
+		cut:     r.Cut,
 	}
 
-	s.unanswered = s.class == class5xx && r.Err != nil && r.Connect > 0
+	s.masked = r.Masked && s.class != class5xx && s.class != classLeft
+	s.unanswered = (s.class == class5xx || s.masked) && r.Err != nil && r.Connect > 0
+
 	if s.latency == 0 {
 		s.latency = r.Total
 	}
@@ -66,7 +71,7 @@ type counts[N uint32 | uint64] struct {
 	buckets [len(bounds) + 1]N
 	in, out int64
 
-	unanswered N
+	unanswered, masked, cut N
 }
 
 func (c *counts[N]) add(s *sample) {
@@ -77,6 +82,12 @@ func (c *counts[N]) add(s *sample) {
 
 	if s.unanswered {
 		c.unanswered++
+	}
+	if s.masked {
+		c.masked++
+	}
+	if s.cut {
+		c.cut++
 	}
 }
 
@@ -92,6 +103,8 @@ func merge[N uint32 | uint64](sum *counts[uint64], c *counts[N]) {
 	sum.in += c.in
 	sum.out += c.out
 	sum.unanswered += uint64(c.unanswered)
+	sum.masked += uint64(c.masked)
+	sum.cut += uint64(c.cut)
 }
 
 func (c *counts[N]) requests() (sum N) {

@@ -58,7 +58,7 @@ type activity struct {
 	slots   [slotCount]counts[uint32]
 	history [historyMinutes]struct{ requests, errors uint32 }
 
-	sinceError uint64 // responses since the last 5xx
+	sinceError uint64 // responses since the last 5xx, masked or not
 	errorPool  string // the pool of that request
 }
 
@@ -160,11 +160,15 @@ func (s *site) add(sample *sample, r *forward.Record) {
 	minute := &s.history[s.last/time.Minute%historyMinutes]
 	minute.requests++
 
-	if sample.class == class5xx {
+	switch {
+	case sample.class == class5xx:
 		minute.errors++
 		s.sinceError = 0
 		s.errorPool = r.Pool
-	} else if sample.class != classLeft {
+	case sample.masked:
+		s.sinceError = 0
+		s.errorPool = r.MaskedPool
+	case sample.class != classLeft:
 		s.sinceError++
 	}
 }

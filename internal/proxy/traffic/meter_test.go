@@ -108,8 +108,8 @@ func TestUnansweredRequests(t *testing.T) {
 		connect   time.Duration
 		want      string
 	}{
-		"half":    {20, 20, 1, "[{shop.example web 20 40 true}]"},
-		"5 %":     {190, 10, 1, "[{shop.example web 10 200 true}]"},
+		"half":    {20, 20, 1, "[{shop.example web 20 40 unanswered}]"},
+		"5 %":     {190, 10, 1, "[{shop.example web 10 200 unanswered}]"},
 		"rare":    {191, 10, 1, "[]"},
 		"too few": {20, 9, 1, "[]"},
 		"refused": {20, 20, 0, "[]"}, // the pool reports that server

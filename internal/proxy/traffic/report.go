@@ -10,16 +10,7 @@ import (
 	"github.com/drover-lvs/drover/internal/proxy/route"
 )
 
-const (
-	// A site fails if more than half of its recent responses are 5xx, and at least leastErrors. It has recovered after
-	// recovery other responses in a row.
-	leastErrors = 10
-	recovery    = 10
-	// Short of that, a site is reported if its servers leave this share unanswered, and at least leastErrors.
-	unansweredPercent = 5
-
-	listedSites = 100
-)
+const listedSites = 100
 
 // A Report has the statistics of one site, or of all. Its JSON is a stable interface.
 type Report struct {
@@ -47,14 +38,6 @@ type Query struct {
 	Filter string `json:"filter,omitempty"` // list only the sites whose name contains this; the sums stay whole
 }
 
-// A Failure is a site whose clients mostly get 5xx, or whose servers often don't answer.
-type Failure struct {
-	Site             string
-	Pool             string // of the last failed request; empty if it had none
-	Errors, Requests uint64
-	Partial          bool // most requests succeed, and Errors counts only the unanswered ones
-}
-
 // recent returns the sum of the last minute, and whether the site fails. The caller holds s.mu.
 func (s *site) recent(now time.Duration) (sum counts[uint64], failing bool) {
 	if s.activity == nil {
@@ -66,8 +49,7 @@ func (s *site) recent(now time.Duration) (sum counts[uint64], failing bool) {
 		merge(&sum, &s.slots[i])
 	}
 
-	errors := sum.classes[class5xx]
-	return sum, errors >= leastErrors && 2*errors > sum.requests()-sum.classes[classLeft] && s.sinceError < recovery
+	return sum, s.mostlyFails(&sum, sum.classes[class5xx])
 }
 
 func ratesOf(c *counts[uint64], now time.Duration) status.RequestRates {
@@ -96,13 +78,11 @@ func (m *Meter) Recent(at time.Time) (rates status.RequestRates, failures []Fail
 	for _, s := range m.sites.Load().list {
 		s.mu.Lock()
 		if s.activity != nil {
-			sum, failing := s.recent(now)
+			sum, _ := s.recent(now)
 			merge(&all, &sum)
 
-			if failing {
-				failures = append(failures, Failure{s.name, s.errorPool, sum.classes[class5xx], sum.requests(), false})
-			} else if sum.unanswered >= leastErrors && 100*sum.unanswered >= unansweredPercent*sum.requests() {
-				failures = append(failures, Failure{s.name, s.errorPool, sum.unanswered, sum.requests(), true})
+			if failure, found := s.failure(&sum); found {
+				failures = append(failures, failure)
 			}
 		}
 		s.mu.Unlock()
