@@ -214,3 +214,37 @@ func TestMoreDaysBringNoHistoryBack(t *testing.T) {
 		same(t, p.Reach().Sub(start), 48*time.Hour)
 	})
 }
+
+func TestSessionEndsWhenItsFolderLeaves(t *testing.T) {
+	for name, replaced := range map[string]bool{"moved": false, "replaced": true} {
+		t.Run(name, func(t *testing.T) {
+			folder := t.TempDir() + "/site"
+			must.NoError(t, os.Mkdir(folder, 0o700))
+			f := must.Get(Open(folder))
+			defer f.Close()
+
+			ours, theirs := net.Pipe()
+			done := make(chan error, 1)
+			go func() {
+				defer theirs.Close() // as the end of the process does
+				done <- f.Serve(theirs, nil)
+			}()
+
+			c := must.Get(sftp.NewClientPipe(ours, ours))
+			defer c.Close()
+			must.Get(c.ReadDir(folder))
+
+			must.NoError(t, os.Rename(folder, folder+".old"))
+			if replaced {
+				must.NoError(t, os.Mkdir(folder, 0o700))
+			}
+
+			if _, err := c.ReadDir(folder); err == nil {
+				t.Fatal("the session still lists the old folder")
+			}
+			if err := <-done; err == nil || !strings.Contains(err.Error(), folder) {
+				t.Errorf("the session has ended with %v, want an error that names the folder", err)
+			}
+		})
+	}
+}

@@ -27,11 +27,12 @@ type session struct {
 	prune func(request string) []byte
 }
 
-// Serve speaks SFTP on conn until the client leaves. The client sees the folder at its real path, and nothing else.
+// Serve speaks SFTP on conn until the client leaves, or the folder leaves its path. The client sees the folder at that
+// path, and nothing else.
 func (f *Folder) Serve(conn io.ReadWriteCloser, prune func(request string) []byte) error {
 	s := session{f, prune}
 	handlers := sftp.Handlers{FileGet: s, FilePut: s, FileCmd: s, FileList: s}
-	err := sftp.NewRequestServer(conn, handlers, sftp.WithStartDirectory(f.root.Name())).Serve()
+	err := sftp.NewRequestServer(whileInPlace{conn, f}, handlers, sftp.WithStartDirectory(f.root.Name())).Serve()
 	if errors.Is(err, io.EOF) {
 		return nil
 	}
