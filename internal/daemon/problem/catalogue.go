@@ -51,6 +51,7 @@ var catalogue = [][]Kind{
 	verdictIncomplete,
 	loginDirectories,
 	directorWarnings,
+	snmpSession,
 	bgpSessions,
 	bgpRoutes,
 	sharedConfig,

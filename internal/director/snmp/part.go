@@ -14,6 +14,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lvs"
 	"github.com/drover-lvs/drover/internal/net/agentx"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
@@ -40,14 +41,6 @@ type Sources struct {
 	Host     func() (*Host, error)
 }
 
-// Status is the part's entry in the snapshot. A missing snmpd is no problem of the verdict, because
-// clients don't notice it.
-type Status struct {
-	Socket    string `json:"socket"`
-	Connected bool   `json:"connected"`
-	Error     string `json:"error,omitempty"` // why it is not connected, or why a MIB is not served
-}
-
 // A Part is the director's AgentX subagent.
 type Part struct {
 	host    daemon.DirectorHost
@@ -63,7 +56,7 @@ type Part struct {
 	changes  int            // counts reloads and events, which make tables stale
 	queue    []pending
 	invalid  map[invalidKey]time.Time // when each trap for a faulty advert was last queued
-	status   Status
+	status   status.SNMP
 }
 
 // New returns the part. It does nothing unless the flags or the configuration ask for SNMP.
@@ -102,6 +95,9 @@ func (p *Part) Set(c *config.Config) {
 	if !p.sendsTraps() {
 		p.queue = nil
 	}
+	if !s.On() {
+		p.status = status.SNMP{}
+	}
 
 	p.signal()
 }
@@ -119,7 +115,7 @@ func (p *Part) current() (c *config.Config, s config.SNMP, changes int) {
 	return p.config, p.settings, p.changes
 }
 
-// Status returns a Status, or nil if SNMP is off.
+// Status returns a status.SNMP, or nil if SNMP is off.
 func (p *Part) Status() any {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -133,13 +129,14 @@ func (p *Part) Status() any {
 
 // report records the state of the connection, and logs it if it has changed.
 func (p *Part) report(socket string, connected bool, err error) {
-	s := Status{Socket: socket, Connected: connected}
-	if err != nil {
-		s.Error = err.Error()
-	}
+	s := status.SNMP{Socket: socket, Connected: connected}
 
 	p.mu.Lock()
 	was := p.status
+	if err != nil {
+		s.Error = err.Error()
+		s.Failing = cmp.Or(was.Failing, time.Now())
+	}
 	p.status = s
 	p.mu.Unlock()
 

@@ -112,7 +112,16 @@ func (s *stage) expect(after time.Duration, want string) {
 
 func (s *stage) expectStatus(want string) {
 	s.Helper()
-	if got := fmt.Sprint(s.Status()); got != want {
+
+	got := "off"
+	if now, on := s.Status().(status.SNMP); on {
+		got = fmt.Sprintf("{%s %t %s}", now.Socket, now.Connected, now.Error)
+		if now.Error != "" {
+			got += " for " + time.Since(now.Failing).String()
+		}
+	}
+
+	if got != want {
 		s.Errorf("status %s, want %s", got, want)
 	}
 }
@@ -141,14 +150,14 @@ func TestPartFollowsSNMPD(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		go func() { must.NoError(t, s.Part.Run(ctx)) }()
 		s.expect(10*time.Second, "WARN")
-		s.expectStatus("{/a false refused}")
+		s.expectStatus("{/a false refused} for 10s")
 
 		s.with(func() {
 			s.down = false
 			s.refusals = 1
 		})
 		s.expect(time.Second, "/a register register WARN trap")
-		s.expectStatus("{/a true .1.3.6.1.4.1.9586.100.5.1: another subagent has registered it}")
+		s.expectStatus("{/a true .1.3.6.1.4.1.9586.100.5.1: another subagent has registered it} for 11s")
 		s.expect(2*pingInterval, "register INFO")
 		s.expectStatus("{/a true }")
 
@@ -172,10 +181,10 @@ func TestPartFollowsSNMPD(t *testing.T) {
 		s.Set(withSNMP(config.SNMP{Traps: true}))
 		s.groupChanges()
 		s.expect(time.Minute, "close")
-		s.expectStatus("<nil>")
+		s.expectStatus("off")
 
 		s.Set(withSNMP(on))
-		s.expect(time.Second, "/a register register")
+		s.expect(time.Second, "/a register register INFO")
 		close(s.stopping)
 		stop()
 		s.groupChanges()

@@ -57,6 +57,7 @@ func problemsOf(s *status.Snapshot) []status.Problem {
 	j.cluster()
 	j.zone()
 	j.logins()
+	j.snmp()
 	slices.SortStableFunc(j.problems, problem.Compare)
 	j.causes()
 	slices.SortStableFunc(j.problems, causesFirst)

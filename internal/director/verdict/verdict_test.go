@@ -59,6 +59,10 @@ func (s site) down(i int) *status.ServerStatus {
 	return rs
 }
 
+func (s site) snmp(session status.SNMP) {
+	s.Parts = []status.PartStatus{{Name: "snmp", State: "running", Status: session}}
+}
+
 func (s site) fault(i int, code status.Code, values status.Values) {
 	s.Machines[i].Faults = append(s.Machines[i].Faults, status.Fault{Code: code, Values: values, Since: lately})
 }
@@ -138,6 +142,9 @@ var cases = []struct {
 		s.Parts = []status.PartStatus{{State: "stuck"}}
 		s.VRRP[0].Handover = &status.StandStatus{}
 	}, "critical datapath_frozen mass_failure bfd_down part_failed reload_refused state_unsaved vrrp_stands_back sync_off", ""},
+	{"snmpd restarts", func(s site) { s.snmp(status.SNMP{Error: "refused", Failing: now.Add(-time.Second)}) }, "ok", ""},
+	{"no snmpd", func(s site) { s.snmp(status.SNMP{Error: "refused", Failing: lately}) }, "warning snmpd_unreachable", ""},
+	{"snmpd refuses", func(s site) { s.snmp(status.SNMP{Connected: true, Error: "taken", Failing: lately}) }, "warning snmpd_refuses", ""},
 	{"no data path", func(s site) { s.Hooks.Error = "the data path is not loaded" }, "critical not_forwarding", ""},
 	{"no default route", func(s site) { s.Hooks.NoDefaultRoute = []string{"IPv4"} }, "warning no_default_route", ""},
 	{
