@@ -89,7 +89,6 @@ func (f *Facts) dropProblem(d *drops, values status.Values) status.Code {
 
 	past := f.arrivals[d.server.service.ServiceKey.String()]
 	switch {
-	case code == problem.NoServerAccepts && !slices.ContainsFunc(*d.server.siblings, (*server).serving): // the pool is empty
 	case !byRule && 4*len(d.repeated) >= passed, regulars >= leastFailures && 4*regulars >= passed:
 		return code
 	case passed == 0 && past != nil && past.stopped(f.At):
@@ -134,6 +133,11 @@ func (f *Facts) groupDrops() (groups []*drops) {
 			continue
 		}
 
+		// An empty pool has a problem of its own, and its refusals must not be blamed on the scheduler after it has refilled.
+		if i.Counter == "unreachable" && !s.poolServedAt(i.At) {
+			continue
+		}
+
 		forgotten := i.Counter == "no_connection"
 		if forgotten && (i.Closes || !f.open[[2]netip.AddrPort{i.From, i.To}]) { // it may never have had an entry here
 			continue
@@ -156,6 +160,14 @@ func (f *Facts) groupDrops() (groups []*drops) {
 	}
 
 	return groups
+}
+
+// poolServedAt reports whether the server's pool has a server that gets new connections, and already did at that time.
+func (s *server) poolServedAt(at time.Time) bool {
+	return slices.ContainsFunc(*s.siblings, func(sibling *server) bool {
+		recoveredLater := sibling.health != nil && sibling.health.Since.After(at)
+		return sibling.serving() && !sibling.joined.After(at) && !recoveredLater
+	})
 }
 
 // passedSince returns how many sampled connections of a server's service have finished their handshakes since a time.

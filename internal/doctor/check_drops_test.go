@@ -92,6 +92,31 @@ func TestDrops(t *testing.T) {
 	}
 }
 
+func TestEmptyPoolIsNotBlamedOnTheScheduler(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		w := s.watch()
+		setWeights := func(weight int32) {
+			for i := range s.Services[0].Destinations {
+				s.Services[0].Destinations[i].Weight = weight
+			}
+		}
+
+		run(t, w, s, sampling(3, always(isServed)), 3*time.Second, false)
+		setWeights(0)
+		run(t, w, s, dropping("unreachable", 10, false, 0), 8*time.Second, false)
+		if got := outline(t, w); got != "critical no_server director1" {
+			t.Errorf("got %q while the pool is empty", got)
+		}
+
+		setWeights(1)
+		run(t, w, s, idle, 4*time.Second, false)
+		if got := outline(t, w); got != "" {
+			t.Errorf("got %q after its servers have returned", got)
+		}
+	})
+}
+
 func TestExpiredConnections(t *testing.T) {
 	for name, row := range map[string]struct {
 		exchange exchange
