@@ -145,11 +145,9 @@ func judgePools(s *Status, _ *facts) {
 		case sorry || !answering:
 			s.add(problem.ProxyPoolDown, since, status.Values{"pool": pool.Name})
 		case !pool.Quorum:
-			s.add(problem.ProxyQuorumLost, since, status.Values{
-				"pool":   pool.Name,
-				"weight": strconv.Itoa(pool.Sum),
-				"quorum": strconv.Itoa(pool.Needed),
-			})
+			values := problem.QuorumValues(pool.Sum, pool.Needed, pool.Hysteresis)
+			values["pool"] = pool.Name
+			s.add(problem.ProxyQuorumLost, since, values)
 		}
 
 		if s.At.Sub(pool.LastFull) < recently {

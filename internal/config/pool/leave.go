@@ -14,7 +14,7 @@ func MarkLeaving(vs *config.VirtualServer, verdicts []Verdict, machines []netip.
 	weight := func(i int) int {
 		return serverState(&vs.RealServers[i], verdicts[i]).quorumWeight(verdicts[i].Override)
 	}
-	quorum, hysteresis := thresholds(vs)
+	quorum, hysteresis := Thresholds(vs)
 	spare := -(quorum + hysteresis)
 	for i := range verdicts {
 		verdicts[i].Leaving = vs.RealServers[i].Leaving

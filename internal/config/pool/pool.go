@@ -75,7 +75,7 @@ func Next(vs *config.VirtualServer, previous State, verdicts []Verdict) (State, 
 		changes = append(changes, compare(i, previous.Servers[i], next.Servers[i])...)
 	}
 
-	quorum, hysteresis := thresholds(vs)
+	quorum, hysteresis := Thresholds(vs)
 	switch {
 	case !next.Quorum && next.Sum >= quorum+hysteresis:
 		next.Quorum = true
@@ -168,9 +168,9 @@ func compare(server int, previous, next ServerState) []Change {
 	return nil
 }
 
-// thresholds returns the quorum and hysteresis as weights. Percentages refer to the total
+// Thresholds returns the quorum and hysteresis as weights. Percentages refer to the total
 // configured weight of all servers, and are rounded up.
-func thresholds(vs *config.VirtualServer) (quorum, hysteresis int) {
+func Thresholds(vs *config.VirtualServer) (quorum, hysteresis int) {
 	quorum, hysteresis = vs.Quorum, vs.Hysteresis
 
 	total := 0

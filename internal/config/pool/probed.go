@@ -40,7 +40,7 @@ func TakeOut(vs *config.VirtualServer, verdicts []Verdict, suspects []Suspect) {
 		}
 	}
 
-	quorum, hysteresis := thresholds(vs)
+	quorum, hysteresis := Thresholds(vs)
 	for _, s := range slices.SortedStableFunc(slices.Values(suspects), func(a, b Suspect) int { return int(a.Doubt - b.Doubt) }) {
 		w := weight(s.Server)
 		stays := false
@@ -75,7 +75,7 @@ func checksKeepQuorum(vs *config.VirtualServer, was State, verdicts []Verdict) b
 		sum += serverState(&vs.RealServers[i], v).quorumWeight(v.Override)
 	}
 
-	quorum, hysteresis := thresholds(vs)
+	quorum, hysteresis := Thresholds(vs)
 	lostDuringProbe := was.Probed || was.Quorum && probed
 	return lostDuringProbe && sum >= quorum-hysteresis
 }

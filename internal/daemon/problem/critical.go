@@ -79,8 +79,8 @@ var serviceOutages = []Kind{
 	},
 	{
 		ServiceEmpty, status.Critical, AnyDirector,
-		Text{"$service sends no client to a real server", "their weights add up to $weight, and it needs $quorum", "enable or add a server, or raise a weight"},
-		Text{"$service 不再向真实服务器转发", "权重之和为 $weight，至少需要 $quorum", "请启用或添加服务器，或调高权重"},
+		Text{"$service sends no client to a real server", "their weights add up to $weight, and it needs $quorum$margin", "enable or add a server, or raise a weight"},
+		Text{"$service 不再向真实服务器转发", "权重之和为 $weight，至少需要 $quorum$margin", "请启用或添加服务器，或调高权重"},
 	},
 }
 

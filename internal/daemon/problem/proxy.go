@@ -107,8 +107,8 @@ var proxyOperation = []Kind{
 	},
 	{
 		ProxyQuorumLost, status.Warning, Here,
-		Text{"The pool $pool has lost its quorum", "the weights add up to $weight, and the quorum is $quorum", "bring a server back"},
-		Text{"服务器池 $pool 未达到 quorum", "权重之和为 $weight，quorum 为 $quorum", "请恢复一台服务器"},
+		Text{"The pool $pool has lost its quorum", "the weights add up to $weight, and the quorum is $quorum$margin", "bring a server back"},
+		Text{"服务器池 $pool 未达到 quorum", "权重之和为 $weight，quorum 为 $quorum$margin", "请恢复一台服务器"},
 	},
 	{
 		ProxyReloadRefused, status.Warning, Here,

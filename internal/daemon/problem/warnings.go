@@ -44,8 +44,8 @@ var serverDown = []Kind{
 var lostRedundancy = []Kind{
 	{
 		QuorumLost, status.Warning, AnyDirector,
-		Text{"$service has lost its quorum", "the weights add up to $weight, and the quorum is $quorum", "bring a server back"},
-		Text{"$service 未达到 quorum", "权重之和为 $weight，quorum 为 $quorum", "请恢复一台服务器"},
+		Text{"$service has lost its quorum", "the weights add up to $weight, and the quorum is $quorum$margin", "bring a server back"},
+		Text{"$service 未达到 quorum", "权重之和为 $weight，quorum 为 $quorum$margin", "请恢复一台服务器"},
 	},
 	{
 		DirectorSilent, status.Warning, Here,

@@ -19,6 +19,7 @@ type VirtualStatus struct {
 	Quorum     bool             `json:"quorum"`
 	Sum        int              `json:"weight_sum"`
 	Needed     int              `json:"quorum_needed"`
+	Hysteresis int              `json:"quorum_hysteresis,omitempty"` // a lost quorum returns at quorum_needed plus this weight
 	Sorry      *SorryStatus     `json:"sorry_server,omitempty"`
 	Servers    []ServerStatus   `json:"real_servers"`
 	Role       string           `json:"role,omitempty" jsonschema:"enum=writer,enum=reader"` // of a pool that follows a database's replication

@@ -3,6 +3,7 @@ package pools
 import (
 	"context"
 
+	"github.com/drover-lvs/drover/internal/config/pool"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
@@ -63,9 +64,10 @@ func (d *Director) virtualStatus(p *poolState, states map[checker.Key]checker.St
 		FilePorts: p.filePorts,
 		Quorum:    p.state.Quorum,
 		Sum:       p.state.Sum,
-		Needed:    p.vs.Quorum,
 		Servers:   make([]status.ServerStatus, len(p.vs.RealServers)),
 	}
+
+	v.Needed, v.Hysteresis = pool.Thresholds(p.vs)
 
 	for _, key := range p.vs.Services {
 		v.Service = append(v.Service, key.Text())

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/netip"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/problem"
@@ -74,7 +73,9 @@ func (j *judge) pools() {
 // the cause, or nil.
 func (j *judge) lostQuorum(v *status.VirtualStatus) *status.ServerStatus {
 	last, since := lastLoss(v)
-	weights := status.Values{"service": v.Name, "weight": strconv.Itoa(v.Sum), "quorum": strconv.Itoa(v.Needed)}
+	weights := problem.QuorumValues(v.Sum, v.Needed, v.Hysteresis)
+	weights["service"] = v.Name
+
 	switch {
 	case v.Sum > 0 && v.Sorry == nil:
 		j.add(problem.QuorumLost, since, weights)

@@ -93,6 +93,11 @@ var cases = []struct {
 	{"LRO", func(s site) { s.Hooks.LRO = []string{"eth0"} }, "warning lro_on", ""},
 	{"ha_suspend", func(s site) { s.down(0); s.down(1); s.web.Suspended = true }, "ok", ""},
 	{"no quorum", func(s site) { s.web.Needed = 2; s.down(0) }, "warning server_down quorum_lost", ""},
+	{"the hysteresis keeps the quorum away", func(s site) {
+		s.web.Needed = 2
+		s.web.Hysteresis = 1
+		s.web.Quorum = false
+	}, "warning quorum_lost", "web has lost its quorum: the weights add up to 2, and the quorum is 2, plus a hysteresis of 1; bring a server back."},
 	{"sorry", func(s site) {
 		s.web.Needed = 2
 		s.web.Sorry = &status.SorryStatus{}

@@ -12,17 +12,18 @@ import (
 
 // A PoolStatus is the status of a pool. Its JSON is a stable interface.
 type PoolStatus struct {
-	Name      string              `json:"name"`
-	Scheduler string              `json:"scheduler"`
-	Cookie    string              `json:"persistence_cookie,omitempty"`
-	Quorum    bool                `json:"quorum"` // by checks and overrides
-	Since     time.Time           `json:"since"`  // when Quorum last changed
-	Sum       int                 `json:"weight_sum"`
-	Needed    int                 `json:"quorum_needed"`
-	Queued    int                 `json:"queued"`             // requests that wait for a server
-	LastFull  time.Time           `json:"last_full,omitzero"` // when a request last found no room
-	Sorry     *status.SorryStatus `json:"sorry_server,omitempty"`
-	Servers   []ServerStatus      `json:"real_servers"`
+	Name       string              `json:"name"`
+	Scheduler  string              `json:"scheduler"`
+	Cookie     string              `json:"persistence_cookie,omitempty"`
+	Quorum     bool                `json:"quorum"` // by checks and overrides
+	Since      time.Time           `json:"since"`  // when Quorum last changed
+	Sum        int                 `json:"weight_sum"`
+	Needed     int                 `json:"quorum_needed"`
+	Hysteresis int                 `json:"quorum_hysteresis,omitempty"`
+	Queued     int                 `json:"queued"`             // requests that wait for a server
+	LastFull   time.Time           `json:"last_full,omitzero"` // when a request last found no room
+	Sorry      *status.SorryStatus `json:"sorry_server,omitempty"`
+	Servers    []ServerStatus      `json:"real_servers"`
 	// SorryRefuses is true if connections to the sorry server fail.
 	SorryRefuses bool `json:"sorry_refuses,omitempty"`
 }
@@ -114,16 +115,17 @@ func (s *Set) poolStatus(p *Pool, states map[checker.Key]checker.State, shared m
 	defer p.mu.Unlock()
 
 	ps := PoolStatus{
-		Name:      p.name,
-		Scheduler: string(p.Config().Scheduler),
-		Quorum:    p.quorum,
-		Since:     p.since,
-		Sum:       p.sum,
-		Needed:    max(p.Config().Quorum, 1),
-		Cookie:    p.Config().Cookie,
-		Queued:    p.queue.Len(),
-		LastFull:  p.lastFull,
-		Servers:   make([]ServerStatus, len(p.servers)),
+		Name:       p.name,
+		Scheduler:  string(p.Config().Scheduler),
+		Quorum:     p.quorum,
+		Since:      p.since,
+		Sum:        p.sum,
+		Needed:     max(p.Config().Quorum, 1),
+		Hysteresis: p.Config().Hysteresis,
+		Cookie:     p.Config().Cookie,
+		Queued:     p.queue.Len(),
+		LastFull:   p.lastFull,
+		Servers:    make([]ServerStatus, len(p.servers)),
 	}
 
 	serving := false
