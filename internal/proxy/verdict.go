@@ -177,6 +177,9 @@ func judgeServer(s *Status, pool string, server *upstream.ServerStatus) {
 		values["count"] = strconv.Itoa(server.Unanswered)
 		s.add(problem.ProxyServerSilent, time.Time{}, values)
 		return
+	case server.Full(s.At):
+		s.add(problem.ProxyServerFull, time.Time{}, values)
+		return
 	}
 
 	if o := server.Override; o != nil {

@@ -32,6 +32,7 @@ const (
 	ServerDisabled status.Code = "server_disabled"
 	ServerDrained  status.Code = "server_drained"
 	ServerLeaving  status.Code = "server_leaving"
+	ServerFull     status.Code = "server_full"
 	ServerNeeded   status.Code = "server_needed"
 	SyncOff        status.Code = "sync_off"
 	SyncAlone      status.Code = "sync_alone"

@@ -17,6 +17,7 @@ const (
 	ProxyServerDown      status.Code = "proxy_server_down"
 	ProxyServerSilent    status.Code = "proxy_server_silent"
 	ProxyServerLeftOut   status.Code = "proxy_server_left_out"
+	ProxyServerFull      status.Code = "proxy_server_full"
 	ProxyQuorumLost      status.Code = "proxy_quorum_lost"
 	ProxyReloadRefused   status.Code = "proxy_reload_refused"
 	ProxyUpgradeFailed   status.Code = "proxy_upgrade_failed"
@@ -104,6 +105,11 @@ var proxyOperation = []Kind{
 		ProxyServerLeftOut, status.Warning, Here,
 		Text{"$server of pool $pool is left out", "$reason", "read its log; it returns when it answers a trial request"},
 		Text{"服务器池 $pool 中的 $server 已被暂时摘除", "$reason", "请查看它的日志；它应答试探请求后会自动恢复"},
+	},
+	{
+		ProxyServerFull, status.Warning, Here,
+		Text{`$server of the pool $pool answers "Too many connections"`, "MYSQL_CHECK still passes, so it stays in its pool", "read SHOW PROCESSLIST there, or raise max_connections"},
+		Text{`服务器池 $pool 中的 $server 返回 "Too many connections"`, "MYSQL_CHECK 仍算通过，所以它还在服务器池中", "请在该服务器上查看 SHOW PROCESSLIST，或调大 max_connections"},
 	},
 	{
 		ProxyQuorumLost, status.Warning, Here,

@@ -39,6 +39,11 @@ var serverDown = []Kind{
 		Text{"$server is down", "$reason", `run "drover checks --why $address" on $director`},
 		Text{"$server 故障", "$reason", `请在 $director 上运行 "drover checks --why $address"`},
 	},
+	{
+		ServerFull, status.Warning, AnyDirector,
+		Text{`$server answers "Too many connections"`, "MYSQL_CHECK still passes, so it stays in its pool", "read SHOW PROCESSLIST there, or raise max_connections"},
+		Text{`$server 返回 "Too many connections"`, "MYSQL_CHECK 仍算通过，所以它还在服务器池中", "请在该服务器上查看 SHOW PROCESSLIST，或调大 max_connections"},
+	},
 }
 
 var lostRedundancy = []Kind{

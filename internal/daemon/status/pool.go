@@ -2,6 +2,7 @@ package status
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -69,6 +70,20 @@ type CheckStatus struct {
 	Reason   string         `json:"reason,omitempty"`
 	Weight   int            `json:"weight,omitempty"`
 	SharedBy int            `json:"shared_by"` // how many real servers share this check
+	// LastFull is when a MYSQL_CHECK last passed although the server said "Too many connections".
+	LastFull time.Time `json:"last_full,omitzero"`
+}
+
+// fullShownFor is how long a server counts as full after a check has found it so. A server at its limit has room at
+// one check and none at the next.
+const fullShownFor = time.Minute
+
+// Full reports whether the server passes its checks, but has lately had no room for one of them.
+func (s *ServerStatus) Full(now time.Time) bool {
+	return s.Alive && slices.ContainsFunc(s.Checks, func(c CheckStatus) bool {
+		atLastRun := !c.LastFull.IsZero() && c.LastFull.Equal(c.At)
+		return atLastRun || now.Sub(c.LastFull) < fullShownFor
+	})
 }
 
 // NewCheckStatus returns the status of a check that the given number of servers share.
@@ -86,6 +101,7 @@ func NewCheckStatus(c *checker.Check, s checker.State, sharedBy int) CheckStatus
 		Reason:   s.Last.Reason,
 		Weight:   s.Weight,
 		SharedBy: sharedBy,
+		LastFull: s.LastFull,
 		Keyword:  c.Keyword(),
 	}
 }

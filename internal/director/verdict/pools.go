@@ -126,8 +126,13 @@ func lastLoss(v *status.VirtualStatus) (last *status.ServerStatus, at time.Time)
 }
 
 func (j *judge) server(v *status.VirtualStatus, rs *status.ServerStatus) {
+	disabled := rs.Override != nil && rs.Override.Disabled
+	if rs.Full(j.At) && !disabled {
+		j.add(problem.ServerFull, unknown, j.names.values(v, rs))
+	}
+
 	switch m := j.names[rs.Address.Addr()]; {
-	case rs.Override != nil && rs.Override.Disabled: // it may well be down during its maintenance
+	case disabled: // it may well be down during its maintenance
 		values := j.names.values(v, rs)
 		values["by"] = rs.Override.By
 		values["reason"] = rs.Override.Reason

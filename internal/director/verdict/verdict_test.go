@@ -63,6 +63,10 @@ func (s site) snmp(session status.SNMP) {
 	s.Parts = []status.PartStatus{{Name: "snmp", State: "running", Status: session}}
 }
 
+func (s site) checked(lastFull, last time.Time) {
+	s.web.Servers[0].Checks = []status.CheckStatus{{Up: true, At: last, LastFull: lastFull}}
+}
+
 func (s site) fault(i int, code status.Code, values status.Values) {
 	s.Machines[i].Faults = append(s.Machines[i].Faults, status.Fault{Code: code, Values: values, Since: lately})
 }
@@ -90,6 +94,10 @@ var cases = []struct {
 		"all down", func(s site) { s.down(0); s.down(1); s.Machines = nil }, "critical service_down server_down",
 		`web has no real server left (since 02:59:01): 192.0.2.12:80 is down (refused); run "drover checks --why 192.0.2.12" on this director.`,
 	},
+	{"a full database", func(s site) { s.checked(lately.Add(time.Second), now) }, "warning server_full", ""},
+	{"a full database that is seldom checked", func(s site) { s.checked(lately, lately) }, "warning server_full", ""},
+	{"a database that was full", func(s site) { s.checked(lately, now) }, "ok", ""},
+	{"a database that was never checked", func(s site) { s.checked(time.Time{}, time.Time{}) }, "ok", ""},
 	{"LRO", func(s site) { s.Hooks.LRO = []string{"eth0"} }, "warning lro_on", ""},
 	{"ha_suspend", func(s site) { s.down(0); s.down(1); s.web.Suspended = true }, "ok", ""},
 	{"no quorum", func(s site) { s.web.Needed = 2; s.down(0) }, "warning server_down quorum_lost", ""},

@@ -242,6 +242,7 @@ type Result struct {
 	// SetsWeight is true if the program of a MISC_CHECK with misc_dynamic exited with 2 to 255.
 	SetsWeight bool
 	Note       string // a warning about a response that passed
+	Full       bool   // the check has passed, but the database has no room for another client
 	Final      bool   // the server has the wrong Role: no retry is needed
 	// Holds is true if new connections to a database's primary should wait, although its check may still be up: a
 	// switchover has asked for that, or the probe has failed.
@@ -257,6 +258,7 @@ type State struct {
 	Last     Result    // zero until the first probe ends
 	Since    time.Time // when Up last changed; zero if it never did
 	Note     string    // the latest Note that was not empty
+	LastFull time.Time // of the latest Result with Full
 }
 
 // A Report announces a change of state, or a failure or warning that should be logged.

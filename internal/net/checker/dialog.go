@@ -19,7 +19,10 @@ const maxDialog = 2 * maxMatch
 func limitReader(r io.Reader) *bufio.Reader { return bufio.NewReader(io.LimitReader(r, maxDialog)) }
 
 // dialogProber runs one of ldirectord's protocol checks.
-type dialogProber struct{ check *Check }
+type dialogProber struct {
+	check *Check
+	full  bool // Result.Full of the last probe
+}
 
 // An answer is the text from a server that Dialog.Receive must match. The first element is the whole text. Any others
 // are parts of it, such as its lines, that may match instead.
@@ -36,7 +39,8 @@ var dialogs = map[string]func(*Dialog, *bufio.Reader, io.Writer) (answer, error)
 
 func (a *dialogProber) probe(ctx context.Context) (int, bool, error) {
 	got, err := a.converse(ctx)
-	if err != nil {
+	a.full = errors.Is(err, errFull)
+	if err != nil && !a.full {
 		return 0, false, err
 	}
 

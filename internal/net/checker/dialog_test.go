@@ -125,7 +125,7 @@ func TestReadRESP(t *testing.T) {
 
 func TestSimpleAnswerInPieces(t *testing.T) {
 	t.Parallel()
-	p := dialogProber{&Check{Timing: unhurried}}
+	p := dialogProber{check: &Check{Timing: unhurried}}
 	got, err := p.simpleDialog(&Dialog{Receive: "Mode: leader"}, trickle("Version: 3\nMode: leader\nmore"), io.Discard)
 	if err != nil || got[0] != "Version: 3\nMode: leader" {
 		t.Errorf("got %q, %v", got, err)

@@ -29,7 +29,11 @@ const (
 // mysqlProbeUser is the user name that a check without a login sends. The account need not exist.
 const mysqlProbeUser = "drover_check"
 
+// errFull does not fail a check. Taking a full server out would cut off the clients that it serves, and fill the others.
+var errFull = errors.New("the server answers the login with: Too many connections")
+
 // greetMySQL probes a server without credentials. It passes if the first packet is a greeting of protocol version 10.
+// It returns errFull if the server then has no room for the connection.
 func greetMySQL(ctx context.Context, c *Check) error {
 	conn, err := c.dial(ctx, "tcp")
 	if err != nil {
@@ -44,7 +48,10 @@ func greetMySQL(ctx context.Context, c *Check) error {
 		return c.explain(err)
 	}
 
-	finishHandshake(stream, r)
+	if finishHandshake(stream, r) == MySQLTooManyConnections {
+		return errFull
+	}
+
 	return nil
 }
 

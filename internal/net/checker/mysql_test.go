@@ -134,6 +134,46 @@ func TestGreetingsDoNotBlock(t *testing.T) {
 }
 
 // TestVisitsDoNotBlock checks that client_check causes no handshake error, even if it gets no greeting.
+func TestFullServerPassesAndIsNoted(t *testing.T) {
+	t.Parallel()
+
+	const limit = 10 // the least that MariaDB takes
+	server := startMariaDB(t, nil, fmt.Sprint("--max-connections=", limit))
+	check := Check{
+		Kind: KindDialog, Dialog: &Dialog{Protocol: "mysql"}, Timing: Timing{Timeout: 20 * time.Second},
+		Endpoint: Endpoint{Addr: server.addr},
+	}
+
+	awaitResult(t, check, "ok")
+	server.sql(t, "CREATE USER "+mysqlProbeUser) // MariaDB counts the connections only after it has accepted a login
+
+	if r := Once(t.Context(), check, nil); r.Full {
+		t.Errorf("an idle server: %+v", r)
+	}
+
+	client := check
+	client.Dialog = &Dialog{Protocol: "mysql", User: "root"}
+	db := must.Get(openMySQL(&client))
+	defer db.Close()
+
+	for range limit {
+		must.Eventually(t, "a client has logged in", func() bool {
+			conn, err := db.Conn(t.Context())
+			if err == nil {
+				t.Cleanup(func() { conn.Close() })
+			}
+			return err == nil
+		})
+	}
+
+	// The server may still count the last probe's connection, and then refuses to greet.
+	must.Eventually(t, "the check passes, and notes that the server is full", func() bool {
+		r := Once(t.Context(), check, nil)
+		state, _, _ := step(State{}, r, &check.Timing)
+		return state.Up && state.LastFull.Equal(r.At)
+	})
+}
+
 func TestVisitsDoNotBlock(t *testing.T) {
 	t.Parallel()
 

@@ -258,6 +258,9 @@ func runProbe(ctx context.Context, a prober) Result {
 	if role, ok := a.(*roleProber); ok {
 		r.Holds = role.holds
 	}
+	if dialog, ok := a.(*dialogProber); ok {
+		r.Full = dialog.full
+	}
 	if err != nil {
 		r.Reason = reason(err)
 		_, r.Final = errors.AsType[wrongRole](err)

@@ -14,6 +14,10 @@ func step(s State, r Result, t *Timing) (next State, report Report, retry bool) 
 	next.HasRun = true
 	next.Last = r
 
+	if r.Full {
+		next.LastFull = r.At
+	}
+
 	if r.OK {
 		next.Up = true
 		next.Failures = 0
