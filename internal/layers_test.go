@@ -204,7 +204,7 @@ var layers = []layer{
 	{"deploy/host", []string{"text/shell"}},
 	{"deploy/survey", []string{"text/english", "text/shell", "deploy/site", "deploy/host"}},
 	{"deploy/plan", []string{"text/english", "text/shell", "sys/sleep", "deploy/host"}},
-	{"deploy/recipe", []string{"text/shell", "deploy/site", "deploy/survey", "deploy/plan"}},
+	{"deploy/recipe", []string{"text/shell", "agent/wire", "deploy/site", "deploy/survey", "deploy/plan"}},
 	{"deploy/proof", []string{"text/shell", "deploy/site", "deploy/survey", "deploy/plan", "deploy/recipe"}},
 	{"deploy", above},
 

@@ -78,7 +78,7 @@ func TestRun(t *testing.T) {
 
 func TestStatus(t *testing.T) {
 	const director = `director {"vrrp": [{"state": "MASTER"}], "verdict": {"problems": [{"level": "warning", "what": "A", "why": "b", "advice": "c"},` +
-		`{"level": "warning", "what": "A"}, {"level": "notice", "what": "D", "advice": "e"}]}}`
+		`{"level": "warning", "code": "job_failed", "what": "J"}, {"level": "warning", "what": "A"}, {"level": "notice", "what": "D", "advice": "e"}]}}`
 	v := session()
 	got := Status{Jobs: []JobStatus{{Name: "a"}}}
 

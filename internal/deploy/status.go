@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/deploy/host"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
@@ -214,6 +215,10 @@ func (s *Status) addVerdict(machine, text string) string {
 	}
 
 	for _, p := range snapshot.Verdict.Problems {
+		if problem.OfScheduledWork(p.Code) { // Status has read those results itself
+			continue
+		}
+
 		list := &s.Problems
 		if p.Level == status.Notice {
 			list = &s.Notices

@@ -25,6 +25,7 @@ const (
 	fullMemory  = 0.95
 	repairShown = 10 * time.Minute
 	farBehind   = time.Minute
+	timeLayout  = "2006-01-02 15:04 MST"
 )
 
 // A draft is a report that the agent is still filling in.
@@ -246,7 +247,7 @@ func (r *draft) addBackups(s *wire.BackupState) {
 	if s.Overdue {
 		r.fault(status.BackupOverdue, s.Repository, status.Values{
 			"repository": s.Repository,
-			"time":       s.Last.Time.UTC().Format("2006-01-02 15:04 MST"),
+			"time":       s.Last.Time.UTC().Format(timeLayout),
 		})
 	}
 

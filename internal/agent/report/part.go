@@ -146,6 +146,8 @@ func (p *part) report(name string, q wire.Question) *wire.Report {
 	r.addLeaks(&p.leaks, append(q.VIPs, ownVIPs(s)...))
 	r.addQuietPorts(q.Quiet, q.Loud, realserver.QuietPorts)
 	r.addAgent(time.Now(), s)
+	r.addJobs(os.DirFS("/"))
+	r.addBackupCopy(os.DirFS("/"), time.Now())
 
 	m := p.machine(s)
 	r.addDisks(p.full.read(disksEvery, func() []status.Values { return fullDisks(writtenPaths(m)) }))

@@ -14,6 +14,8 @@ const (
 	MaxReportSize = 256 << 10
 	// MaxFaults bounds the faults in a Report.
 	MaxFaults = 50
+	// MaxJobs bounds the jobs in a Report.
+	MaxJobs = 500
 )
 
 // A Question is the request that a director sends each time it polls an agent.
@@ -49,5 +51,6 @@ type Report struct {
 	Files      *FilesStatus    `json:"files,omitempty"`
 	Database   *DatabaseStatus `json:"database,omitempty"`
 	Backups    *BackupState    `json:"backups,omitempty"`
+	Jobs       []status.JobRun `json:"jobs,omitempty"`   // each job's last run on this machine
 	Orders     *Offer          `json:"orders,omitempty"` // absent if the agent is too old to take any
 }

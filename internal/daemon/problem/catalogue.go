@@ -67,6 +67,7 @@ var catalogue = [][]Kind{
 	agentStalls,
 	filesOrigin,
 	filesAndBackups,
+	scheduledWork,
 
 	// The remaining topics come last within each level.
 	proxyCertificates,

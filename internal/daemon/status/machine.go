@@ -33,8 +33,17 @@ type Machine struct {
 	LeavingSince time.Time `json:"leaving_since,omitzero"`
 	// KeepsRoles means that it does not mean to stop, so a database's pool may keep it.
 	KeepsRoles bool `json:"-"`
+	// Jobs has the last run on this machine of each of the site's cron jobs. The verdict reports those that have failed.
+	Jobs []JobRun `json:"-"`
 	Contact
 	Health
+}
+
+// A JobRun is a finished run of a cron job that "drover deploy" has installed.
+type JobRun struct {
+	Name   string    `json:"name"`
+	Ended  time.Time `json:"ended"`
+	Status int       `json:"status"` // its exit status
 }
 
 // Health is what an agent reports about its machine.

@@ -96,4 +96,5 @@ const (
 	BackupIncomplete Code = "backup_incomplete"
 	BackupOverdue    Code = "backup_overdue"
 	BackupUnproven   Code = "backup_unproven"
+	BackupNotCopied  Code = "backup_not_copied"
 )

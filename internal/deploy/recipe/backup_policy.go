@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
@@ -15,7 +16,7 @@ import (
 const (
 	identityFile = "/etc/drover/backup.age"
 	// CopyUnit is the service and timer that copy the backups to their second place.
-	CopyUnit = "drover-backup-copy"
+	CopyUnit = wire.CopyUnit
 )
 
 // IdentityFile returns the file with the backups' secret keys, or "" if the site has never had one.
@@ -63,18 +64,18 @@ func (r *recipe) CopyTarget(m site.Machine) string {
 }
 
 // CopyStamp returns the file that has the time of the last complete copy.
-func (*recipe) CopyStamp() string { return plan.State + "/backups-copied" }
+func (*recipe) CopyStamp() string { return wire.CopyStamp }
 
 func (r *recipe) copiesBackups(m site.Machine) bool { return r.BackupCopy != "" && m.Has(site.Backup) }
 
 // backupCopy makes the first copy at once, so a place that does not work fails the run.
 func (r *recipe) backupCopy() plan.Plan {
-	const file, reload = "/etc/systemd/system/" + CopyUnit, "systemctl daemon-reload\n"
+	const reload = "systemctl daemon-reload\n"
 	phase := plan.Phase{Title: "Copy the backups", Undoable: r.undoable}
 	for _, m := range r.Machines {
 		wanted := r.copiesBackups(m)
 		phase.Tasks = append(phase.Tasks, on(m, optional("the copy's service", wanted, plan.Task{File: &plan.File{
-			Path:    file + ".service",
+			Path:    wire.CopyService,
 			Content: r.render("copy.service", m),
 			Gone:    reload + "systemctl reset-failed " + CopyUnit + " || true\n",
 			Then:    reload + "systemctl start " + CopyUnit + " || { journalctl -n 8 -o cat -u " + CopyUnit + "; exit 1; }\n",

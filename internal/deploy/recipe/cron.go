@@ -1,14 +1,15 @@
 package recipe
 
 import (
+	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 )
 
 const (
-	cronFile   = "/etc/cron.d/drover-site"
+	cronFile   = wire.Crontab
 	cronScript = "/usr/local/share/drover/cron"
 	// JobResults is the folder in which a server notes the time and exit status of each job's last run there.
-	JobResults = plan.State + "/jobs"
+	JobResults = wire.JobResults
 )
 
 // CronScript and JobResults are for the templates.

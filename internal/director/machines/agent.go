@@ -84,6 +84,7 @@ func (a *agent) take(now time.Time, r wire.Report) {
 	}
 
 	r.Proxies = boundProxies(r.Proxies)
+	r.Jobs = r.Jobs[:min(len(r.Jobs), wire.MaxJobs)]
 	r.Parts = r.Parts[:min(len(r.Parts), wire.MaxFaults)]
 	r.Faults = r.Faults[:min(len(r.Faults), wire.MaxFaults)]
 	for i := range r.Faults {

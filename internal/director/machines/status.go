@@ -110,6 +110,7 @@ func (p *Part) machines() (list []*machine) {
 func (m *machine) fill(a *agent) {
 	m.Contact = a.Contact
 	m.Health = a.report.Health
+	m.Jobs = a.report.Jobs
 	m.LeavingSince = a.leaving
 	m.report = a.report
 	m.answersAt = a.address

@@ -51,6 +51,7 @@ func problemsOf(s *status.Snapshot) []status.Problem {
 	j.bgp()
 	j.sync()
 	j.machines()
+	j.jobs()
 	j.diagnosis()
 	j.requests()
 	j.peers()

@@ -67,6 +67,10 @@ func (s site) checked(lastFull, last time.Time) {
 	s.web.Servers[0].Checks = []status.CheckStatus{{Up: true, At: last, LastFull: lastFull}}
 }
 
+func (s site) ran(i int, ended time.Time, exit int) {
+	s.Machines[i].Jobs = []status.JobRun{{Name: "tidy", Ended: ended, Status: exit}}
+}
+
 func (s site) fault(i int, code status.Code, values status.Values) {
 	s.Machines[i].Faults = append(s.Machines[i].Faults, status.Fault{Code: code, Values: values, Since: lately})
 }
@@ -174,6 +178,16 @@ var cases = []struct {
 		"ARP", func(s site) { s.down(0); s.fault(1, status.AnswersARP, arp) }, "critical answers_arp server_down",
 		`rs2 answers ARP for the VIP 192.0.2.100 (since 02:59:00): clients can bypass the director; run "sysctl -w net.ipv4.conf.all.arp_ignore=1" on rs2.`,
 	},
+	{
+		"a job has failed", func(s site) { s.ran(0, lately, 0); s.ran(1, now, 3) }, "warning job_failed",
+		`The job tidy has failed (since 03:00:00): its last run, on rs2, ended with status 3; run "journalctl -t drover-cron" on rs2.`,
+	},
+	{"it has succeeded elsewhere since", func(s site) { s.ran(0, now, 0); s.ran(1, lately, 3) }, "ok", ""},
+	{"that server is yet to be polled", func(s site) {
+		s.ran(1, lately, 3)
+		s.Started = now
+		s.Machines[0].Contact = status.Contact{}
+	}, "ok", ""},
 	{"old faults", func(s site) { s.fault(1, status.AnswersARP, arp); s.Machines[1].State = status.Silent }, "warning agent_silent", ""},
 	{"no contact", func(s site) {
 		s.Machines[0].State = status.Unheard
