@@ -46,7 +46,7 @@ func (p *part) Collect(all chan<- prometheus.Metric) {
 	gauge(incompleteMetric, float64(min(len(cmp.Or(s.Incomplete, &Incomplete{}).Lacks), 1)))
 	gauge(bytesMetric, float64(s.Bytes))
 
-	for _, task := range []string{taskBackup, taskVerify, taskLogs, taskSchedule, taskAnnounce} {
+	for _, task := range []string{taskBackup, taskVerify, taskLogs, taskSchedule, taskAnnounce, taskHistory} {
 		gauge(failingMetric, float64(min(len(s.Problems[task]), 1)), task)
 	}
 }

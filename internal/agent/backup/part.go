@@ -41,6 +41,7 @@ const (
 	taskLogs     = "binlog"
 	taskSchedule = "schedule"
 	taskAnnounce = "repository"
+	taskHistory  = "history"
 )
 
 func newPart(h daemon.Host, trees func(daemon.Host) []SyncedTree, adminPort func(daemon.Host) *mariadb.AdminPort) daemon.Part[Config] {

@@ -27,6 +27,8 @@ type scheduler struct {
 	logsEnd time.Time // up to when its newest backup could be rolled forward then; zero if it has no logs
 	stamp   int64     // the sum of the lock files' mtimes at that time; it changes when a local job ends
 
+	vanished vanished
+
 	backups, verifies retry
 }
 
@@ -143,6 +145,12 @@ func (s *scheduler) refresh(ctx context.Context, must bool) error {
 	if err != nil {
 		return err
 	}
+
+	// A store on another machine may be replaced on purpose, as "drover deploy" does with a dead one.
+	if s.Repository.Scheme == "" {
+		s.vanished.update(s.catalog, c)
+	}
+	s.part.report(ctx, taskHistory, s.vanished.err(s.Repository.Path))
 
 	s.catalog = c
 	s.read = time.Now()
