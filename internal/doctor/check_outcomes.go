@@ -176,7 +176,7 @@ func (f *Facts) aboutOutcomes(servers []*server, t *tally) status.Problem {
 	if weakEvidence || last.standsOut || last.outcome == waiting || last.outcome == denied {
 		values[problem.Tentative] = "true"
 	}
-	if t.regular == 0 && t.fromOneClient() {
+	if t.fromFewStrangers() {
 		values[problem.Slight] = "true"
 	}
 

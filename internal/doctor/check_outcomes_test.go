@@ -120,13 +120,16 @@ func TestSampledOutcomes(t *testing.T) {
 		{"bad requests", always(isServed), always(status400), 6, idle, ""},
 		{"one stranger", always(isClosed), always(isClosed), 6, idle, "notice clients_closed " + allThree},
 		{"one stranger among clients", always(isServed), func(n int) (exchange, byte) { return []exchange{isServed, givesUp}[n%2], byte(10 + n%2) }, 6, idle, ""},
+		{"a known client sends junk", always(isServed), always(leavesAfter(time.Second, sides(request(0, fin, opening("junk")), unseen))), 6, idle, ""},
 		{"MySQL turns all away", always(isGreeted), always(sides(mute, answer("", opening(mysqlError)))), 6, idle, "critical clients_turned_away " + allThree},
-		{"one server speaks no TLS", always(isServed), every(3, sides(request(0, opening(hello)), answer("400"))), 6, idle, "critical clients_turned_away 192.0.2.12 192.0.2.12"},
-		{"one server has a wrong certificate", always(isServed), every(3, refusesCertificate), 6, idle, "critical tls_handshakes_fail 192.0.2.12 192.0.2.12"},
-		{"scanners try old TLS", always(isServed), func(n int) (exchange, byte) {
+		{"one server speaks no TLS", always(pageOverTLS), every(3, sides(request(0, opening(hello)), answer("400"))), 6, idle, "critical clients_turned_away 192.0.2.12 192.0.2.12"},
+		{"one server has a wrong certificate", always(pageOverTLS), every(3, refusesCertificate), 6, idle, "critical tls_handshakes_fail 192.0.2.12 192.0.2.12"},
+		{"three scanners, and nobody else", always(pageOverTLS), func(n int) (exchange, byte) { return refusesCertificate, byte(20 + n/3%3) }, 6, idle, "notice tls_handshakes_fail " + allThree},
+		{"TLS is junk for HTTP", always(isServed), twoClients(always(refusesCertificate)), 6, idle, ""},
+		{"scanners try old TLS", always(pageOverTLS), func(n int) (exchange, byte) {
 			return []exchange{isServed, refusesCertificate}[n%2], byte(10 + n%2*(1+n%50))
 		}, 6, idle, ""},
-		{"a known client tries old TLS", twoClients(always(isServed)), func(n int) (exchange, byte) { return []exchange{isServed, refusesCertificate}[n%2], byte(10 + n%2) }, 6, idle, ""},
+		{"a known client tries old TLS", twoClients(always(pageOverTLS)), func(n int) (exchange, byte) { return []exchange{isServed, refusesCertificate}[n%2], byte(10 + n%2) }, 6, idle, ""},
 		{"PROXY, 400", twoClients(always(status400)), twoClients(always(status400)), 6, proxied, "warning proxy_protocol_rejected " + allThree},
 		{"PROXY, closed", twoClients(always(isClosed)), twoClients(always(isClosed)), 6, proxied, "warning proxy_protocol_rejected " + allThree},
 		{"large packets", always(isServed), always(sides(request(0, repeats(3, 1448)), unseen)), 6, idle, "critical large_packets_lost " + sharedWay},

@@ -4,6 +4,9 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
 )
 
 // TestFindingsDontFlap has faults whose samples look different at each poll.
@@ -40,5 +43,19 @@ func TestFindingsDontFlap(t *testing.T) {
 				t.Errorf("%s: without any client, it stays: %s", name, wordsOf(v.latest))
 			}
 		})
+	}
+}
+
+func TestNextProblemOfTheSameClientsNeedNotWait(t *testing.T) {
+	about := func(code status.Code, service string) []status.Problem {
+		return []status.Problem{problem.Describe(code, time.Time{}, status.Values{"service": service})}
+	}
+
+	for service, want := range map[string]int{"192.0.2.100:80": 1, "192.0.2.100:443": 0} {
+		var w Watch
+		w.lasting(time.Now(), about(problem.ServerLacksVIP, "192.0.2.100:80"))
+		if got := w.lasting(time.Now(), about(problem.ClientsStuck, service)); len(got) != want {
+			t.Errorf("%s: got %v, want %d problems", service, got, want)
+		}
 	}
 }

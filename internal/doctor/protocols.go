@@ -13,8 +13,11 @@ const (
 	tlsHandshake = "\x16\x03"
 )
 
-// leastTLSFinish is how many bytes a client needs after its hello to finish a TLS handshake. An alert is shorter.
-const leastTLSFinish = 48
+// How many bytes a client sends at least in a TLS handshake.
+const (
+	leastTLSHello  = 50
+	leastTLSFinish = 48 // after its hello; an alert is shorter
+)
 
 const dnsPort = 53
 
@@ -28,7 +31,7 @@ var (
 	// a client repeats those bytes only if it has got no answer.
 	numberedUDP = []uint16{dnsPort, 1812, 1813}
 
-	httpMethods = []string{"GET ", "POST", "HEAD", "PUT ", "DELE", "OPTI", "PATC", "PRI "}
+	httpMethods = []string{"GET ", "POST ", "HEAD ", "PUT ", "DELETE ", "PATCH ", "OPTIONS /", "OPTIONS *", "PRI * "}
 	// refusals are the first words with which SMTP, FTP, IMAP, POP3 and Redis turn a client away.
 	refusals = []string{
 		"421 ", "421-", "554 ", "554-", "* BYE", "-ERR [",
@@ -48,17 +51,35 @@ func byteAt(side *lvs.Side, i int) byte {
 	return side.Opening[i]
 }
 
-// needsAnswer reports whether a client has begun with HTTP, TLS or a DNS query. Other protocols may be one-way.
-func needsAnswer(s *lvs.Sample) bool {
+// A language is a protocol whose first message needs an answer. Languages are bits, so that they form sets.
+type language uint8
+
+const (
+	speaksHTTP language = 1 << iota
+	speaksTLS
+	speaksDNS
+)
+
+// languageOf returns what a client has begun with, or 0 for another protocol, which may be one-way.
+func languageOf(s *lvs.Sample) language {
+	const responseAndOpcode = 0xf8
 	client := &s.FromClient
-	if s.Protocol != lvs.UDP {
-		return beginsWith(client, tlsHandshake) || beginsWith(client, httpMethods...)
+	isQuery := byteAt(client, 2)&responseAndOpcode == 0 && byteAt(client, 4) == 0 && byteAt(client, 5) == 1 // of one name
+
+	switch udp := s.Protocol == lvs.UDP; {
+	case udp && isQuery && s.Virtual.Port() == dnsPort:
+		return speaksDNS
+	case udp:
+	case beginsWith(client, tlsHandshake) && client.Bytes >= leastTLSHello:
+		return speaksTLS
+	case beginsWith(client, httpMethods...):
+		return speaksHTTP
 	}
 
-	const responseAndOpcode = 0xf8
-	oneQuestion := byteAt(client, 4) == 0 && byteAt(client, 5) == 1
-	return s.Virtual.Port() == dnsPort && byteAt(client, 2)&responseAndOpcode == 0 && oneQuestion
+	return 0
 }
+
+func needsAnswer(s *lvs.Sample) bool { return languageOf(s) != 0 }
 
 // inTLSHandshake reports whether a client has begun a TLS handshake, and has not finished it.
 func inTLSHandshake(client *lvs.Side) bool {

@@ -39,9 +39,10 @@ type clientHistory struct{ connected, served time.Time }
 
 // traits are what all samples of a service show of its protocol.
 type traits struct {
-	answers bool // it has served a sample
-	greets  bool // its server speaks first
-	polls   bool // its answers can take long
+	answers bool     // it has served a sample
+	greets  bool     // its server speaks first
+	polls   bool     // its answers can take long
+	speaks  language // what those clients have begun with
 }
 
 // An entrance is where clients reach a service.
@@ -64,6 +65,7 @@ func traitsOf(samples []lvs.Sample, now time.Time) map[entrance]traits {
 			answers: true,
 			greets:  all[at].greets || c.FromClient.Greeted,
 			polls:   all[at].polls || answeredLate(c),
+			speaks:  all[at].speaks | languageOf(c),
 		}
 	}
 
@@ -152,6 +154,9 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 	client := &v.FromClient
 	counts := true
 	v.regular = !known.served.IsZero()
+	if isJunk := h.speaks != 0 && client.Opening != "" && h.speaks&languageOf(v.Sample) == 0; isJunk {
+		v.outcome = undecided
+	}
 	if v.outcome == rejected && s.service.Flags&lvs.ProxyProtocol == 0 { // some requests are simply bad
 		v.outcome = denied
 	}

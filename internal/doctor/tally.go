@@ -87,6 +87,14 @@ func (t *tally) fromOneClient() bool {
 	return t.all(func(v sample) bool { return v.Client.Addr() == t.failures[0].Client.Addr() })
 }
 
+// fromFewStrangers reports whether the failures prove nothing: their clients were never served, and are so few that
+// they may be scanners. It takes more of those if a healthy server would fail them like this.
+func (t *tally) fromFewStrangers() bool {
+	const fewScanners = 4
+	clients := clientsAmong(t.failures, sample.failed)
+	return t.regular == 0 && (clients == 1 || clients <= fewScanners && t.all(sample.mayBeProvoked))
+}
+
 // isClientsOwnDoing reports whether the only client that fails asks for what it can't have, or is a
 // stranger or a scanner among clients that are served.
 func (t *tally) isClientsOwnDoing() bool {

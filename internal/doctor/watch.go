@@ -58,6 +58,7 @@ type Watch struct {
 	packets   uint64                  // of all services, and the dropped packets
 	packetAt  time.Time               // when that number last changed
 	since     map[[2]string]time.Time // when each current problem was first seen
+	reported  []status.Problem        // by the last poll
 }
 
 type vipHistory struct {
@@ -253,18 +254,23 @@ func (w *Watch) recallTraffic(f *Facts, noProbes bool) {
 	w.routers = f.routers
 }
 
-// lasting sets the problems' start times, and returns the problems that have lasted long enough.
+// lasting sets the problems' start times, and returns the problems that have lasted long enough. One that
+// takes over from another problem of the same clients need not wait, or the verdict would be green in between.
 func (w *Watch) lasting(now time.Time, problems []status.Problem) (kept []status.Problem) {
 	since := map[[2]string]time.Time{}
 	for _, p := range problems {
 		id := [2]string{string(p.Code), p.What}
 		since[id] = cmp.Or(w.since[id], now)
 		p.Since = since[id]
-		if sleep.Elapsed(p.Since, now, holds[p.Code]) {
+
+		takesOver := func(old status.Problem) bool { return problem.FailSameClients(&old, &p) }
+		if sleep.Elapsed(p.Since, now, holds[p.Code]) || slices.ContainsFunc(w.reported, takesOver) {
 			kept = append(kept, p)
 		}
 	}
 
 	w.since = since
+	w.reported = kept
+
 	return kept
 }

@@ -101,6 +101,9 @@ var directorSlices = []slice{
 	{name: "system-host", tier: soakOnly, timeout: time.Hour, needs: labs, commands: run(
 		"go test -run=^TestSlowHostChanges$ ./test/system -host-seed=$SEED -host-steps=500",
 	)},
+	{name: "verdict-week", tier: soakOnly, timeout: 45 * time.Minute, commands: run(
+		"go test -run=^TestSoakWeek$ ./internal/doctor -week-seed=$SEED",
+	)},
 	{name: "verdict-fixed", tier: rotating, timeout: 30 * time.Minute, needs: labs, paths: "internal/doctor/ internal/daemon/problem/", commands: run(
 		slow + "./test/verdict",
 	)},
