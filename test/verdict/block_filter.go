@@ -15,14 +15,19 @@ func drawFilter(d dice, s Site) Change {
 	requests := d.percent(55)
 	hook := pick(d, hooks(node, requests)...)
 
-	match := strings.TrimSpace(drawFlow(d, s, node, requests) + " " + drawPackets(d))
+	match := strings.TrimSpace(drawFlow(d, s, node, requests) + " " + drawPackets(d, s))
 	if d.percent(8) {
 		match = inFamily(s, "meta l4proto icmp", "icmpv6 type { destination-unreachable, packet-too-big, echo-request }")
 	}
 
 	action := "drop"
 	if !slices.Contains([]string{"postrouting", "egress"}, hook) {
-		action = pick(d, "drop", "drop", "reject", "reject with icmpx admin-prohibited", "meta l4proto tcp reject with tcp reset")
+		actions := []string{"drop", "drop", "reject", "reject with icmpx admin-prohibited"}
+		if s.speaks(overTCP) {
+			actions = append(actions, "meta l4proto tcp reject with tcp reset")
+		}
+
+		action = pick(d, actions...)
 	}
 	if hook == "egress" && strings.Contains(match, "ct state") { // that hook has no conntrack
 		hook = "postrouting"
@@ -57,9 +62,10 @@ func drawFlow(d dice, s Site, node string, requests bool) string {
 	ip := inFamily(s, "ip", "ip6")
 	near := "daddr"
 	far := "saddr"
-	service := fmt.Sprint("tcp dport ", port)
+	service := fmt.Sprint(s.transport(), " dport ", s.port())
 	if !requests {
-		near, far, service = far, near, fmt.Sprint("tcp sport ", port)
+		near, far = far, near
+		service = fmt.Sprint(s.transport(), " sport ", s.port())
 	}
 
 	director := s.addressesOf(lab.Director)
@@ -79,20 +85,27 @@ func drawFlow(d dice, s Site, node string, requests bool) string {
 }
 
 // drawPackets draws a match for some packets of a flow. The empty match selects all.
-func drawPackets(d dice) string {
+func drawPackets(d dice, s Site) string {
 	if d.percent(50) {
 		return ""
 	}
 
-	return pick(d,
-		"tcp flags & syn == syn",
-		"tcp flags & syn == 0",
-		"tcp flags & psh == psh",
-		"tcp flags & (fin | rst) != 0",
+	matches := []string{
 		fmt.Sprint("meta length > ", d.between(100, 1400)),
 		fmt.Sprint("meta length > ", d.between(100, 1400)),
 		fmt.Sprint("numgen random mod 100 < ", pick(d, 2, 30, 60, 80)),
 		fmt.Sprintf("limit rate over %d/second", pick(d, 2, 10, 1000)),
-		"ct state "+pick(d, "new", "invalid", "established"),
-	)
+		"ct state " + pick(d, "new", "invalid", "established"),
+	}
+
+	if s.speaks(overTCP) {
+		matches = append(matches,
+			"tcp flags & syn == syn",
+			"tcp flags & syn == 0",
+			"tcp flags & psh == psh",
+			"tcp flags & (fin | rst) != 0",
+		)
+	}
+
+	return pick(d, matches...)
 }

@@ -9,7 +9,7 @@ import (
 
 // drawACL draws an access rule or a limit of Drover.
 func drawACL(d dice, s Site) Change {
-	where := pick(d, "", fmt.Sprint(" --service tcp/", s.service()), fmt.Sprint(" --service ", s.vip()))
+	where := pick(d, "", fmt.Sprint(" --service ", s.transport(), "/", s.service()), fmt.Sprint(" --service ", s.vip()))
 	return pick(d,
 		script(onDirector, ACL, "drover acl add deny %v%s", d.clients(s), where),
 		script(onDirector, ACL, "drover acl add deny %s%s; drover acl add allow %v%[2]s",
@@ -53,10 +53,10 @@ func drawService(d dice, s Site) Change {
 		line(Weight, fmt.Sprint("quorum ", d.between(2, 4))),
 	}
 
-	if s.Mode.Translates() {
+	if s.Mode.Translates() && s.speaks(overTCP) {
 		choices = append(choices, line(Setting, "syn_proxy"))
 	}
-	if s.Mode == lab.FNAT {
+	if s.Mode == lab.FNAT && s.speaks(overTCP) {
 		choices = append(choices, slices.Repeat([]Change{line(ProxyProtocol, "proxy_protocol v2")}, 3)...)
 	}
 

@@ -35,13 +35,34 @@ const (
 	AcceptsSlowly Behaviour = "accepts slowly"
 	Truncates     Behaviour = "breaks off its answer"
 	Redirects     Behaviour = "redirects to itself"
+
+	WrongName      Behaviour = "has a certificate for another name"
+	Expired        Behaviour = "has an expired certificate"
+	UnknownIssuer  Behaviour = "has a certificate of an unknown issuer"
+	SpeaksPlain    Behaviour = "speaks plain HTTP on the TLS port"
+	CutsOff        Behaviour = "cuts off each WebSocket after its first message"
+	RefusesUpgrade Behaviour = "refuses the upgrade to WebSocket"
+	RefusesHosts   Behaviour = "allows only hosts of the site's own networks"
+	IsFull         Behaviour = "has too many connections"
+	ServerFailure  Behaviour = "answers SERVFAIL"
+	RefusesQueries Behaviour = "answers REFUSED"
+	WrongSource    Behaviour = "replies from the server's own address"
 )
 
-func drawApplication(d dice, s Site) Change {
-	a := Application{
-		Does:    pick(d, Stops, BindsOwn, ClosesAtOnce, Closes, Resets, Hangs, Stalls, Answers500, Answers500, Delays),
-		Percent: 100,
+// behaviours returns the general faults that the site's application can have.
+func (s Site) behaviours() []Behaviour {
+	switch s.Protocol {
+	case MariaDB:
+		return []Behaviour{Stops, Hangs}
+	case DNS:
+		return []Behaviour{Stops, BindsOwn, ServerFailure, RefusesQueries, Delays}
 	}
+
+	return []Behaviour{Stops, BindsOwn, ClosesAtOnce, Closes, Resets, Hangs, Stalls, Answers500, Answers500, Delays}
+}
+
+func drawApplication(d dice, s Site) Change {
+	a := Application{Does: pick(d, s.behaviours()...), Percent: 100}
 
 	c := Change{Machines: d.servers(s), Fact: BadApplication, Text: string(a.Does)}
 	switch a.Does {
@@ -53,7 +74,10 @@ func drawApplication(d dice, s Site) Change {
 		a.Delay = time.Duration(d.between(3, 25)) * 100 * time.Millisecond
 		c.Text += fmt.Sprint(", by ", a.Delay)
 	default:
-		a.Percent = pick(d, 100, 100, 100, 60)
+		if s.Protocol != MariaDB { // its process hangs as a whole
+			a.Percent = pick(d, 100, 100, 100, 60)
+		}
+
 		c.Text += fmt.Sprintf(", %d%% of connections", a.Percent)
 	}
 

@@ -55,7 +55,7 @@ func (r *rig) wire() error {
 	}
 
 	var batch strings.Builder
-	for _, a := range append(r.Site.clients(), r.Site.outside(scanner)) {
+	for _, a := range append(r.Site.clients(), r.Site.strangers()...) {
 		fmt.Fprintf(&batch, "address add %v dev eth0 %s\n", single(a), inFamily(r.Site, "", "nodad"))
 	}
 
@@ -65,7 +65,7 @@ func (r *rig) wire() error {
 	)
 }
 
-// startServers replaces the lab's server processes with goroutines.
+// startServers replaces the lab's server processes with the site's own.
 func (r *rig) startServers() error {
 	for _, node := range lab.Servers {
 		if err := r.lab.KillServer(r.ctx, node); err != nil {
@@ -74,8 +74,8 @@ func (r *rig) startServers() error {
 	}
 
 	for _, node := range r.Site.Servers {
-		r.servers[node] = &server{}
-		if err := r.run(node, Application{}); err != nil {
+		r.servers[node] = r.newServer(node)
+		if err := r.servers[node].become(Application{}); err != nil {
 			return err
 		}
 	}

@@ -26,7 +26,7 @@ const (
 	NoForwarding   Fact = "no forwarding"
 	NoListener     Fact = "no listener"
 	OwnAddressOnly Fact = "listens on its own address"
-	BadApplication Fact = "application" // it accepts, and then closes, stalls or answers 500
+	BadApplication Fact = "application" // it listens, but does not serve its clients
 	ACL            Fact = "acl"
 	Limit          Fact = "limit" // acl limit or uthreshold
 	Weight         Fact = "weight"

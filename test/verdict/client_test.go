@@ -1,13 +1,9 @@
 package verdict
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
-	"io"
-	"math/rand/v2"
 	"net"
-	"net/http"
 	"net/netip"
 	"os"
 	"strings"
@@ -21,112 +17,121 @@ import (
 const (
 	pageSize         = 400
 	minBulk, maxBulk = 8_000, 40_000
-)
 
-const (
-	redirected   = "redirected"
-	maxRedirects = 5
+	// A datagram of this size needs fragments.
+	minLargeDatagram, maxLargeDatagram = 1_600, 2_800
 )
 
 var filler = strings.Repeat("x", maxBulk)
 
-// visit begins requests at the site's rate until stop is closed. It does not wait for one to end
-// before it begins the next.
-func (r *rig) visit(stop <-chan struct{}) {
-	d := dice{rand.New(rand.NewPCG(r.Seed, 1))}
-	for due := time.Now(); ; {
-		due = due.Add(time.Second * time.Duration(d.between(50, 150)) / time.Duration(100*r.Site.Rate))
-		select {
-		case <-stop:
-			return
-		case <-time.After(time.Until(due)):
-		}
-
-		r.noteLag(time.Since(due))
-		method := "GET"
-		down := pageSize
-		up := 0
-		if kind := d.IntN(100); kind < r.Site.Downloads {
-			down = d.between(minBulk, maxBulk)
-		} else if kind < r.Site.Downloads+r.Site.Uploads {
-			method = "POST"
-			up = d.between(minBulk, maxBulk)
-		}
-
-		from := pick(d, r.Site.clients()...)
-		text := fmt.Sprintf("%s /%d HTTP/1.1\r\nHost: example.com\r\nConnection: %s\r\nContent-Length: %d\r\n\r\n%s",
-			method, down, pick(d, "close", "keep-alive"), up, filler[:up])
-		r.visitors.Go(func() {
-			request := Request{At: time.Since(r.began), Failure: r.ask(from, text)}
-			r.mu.Lock()
-			defer r.mu.Unlock()
-			r.Requests = append(r.Requests, request)
-		})
-	}
+// A question is a request in any protocol.
+type question struct {
+	up, down int           // bytes in the request, and in its answer
+	hold     time.Duration // how long the server waits before it answers
+	isLast   bool          // the client says that it will ask nothing more
 }
 
+var smallQuestion = question{down: pageSize}
+
+// drawQuestion draws a small page, a download or an upload, in the site's shares.
+func (r *rig) drawQuestion(d dice) question {
+	bulk := d.between(minBulk, maxBulk)
+	if r.Site.Protocol == DNS {
+		bulk = d.between(minLargeDatagram, maxLargeDatagram)
+	}
+
+	switch kind := d.IntN(100); {
+	case kind < r.Site.Downloads:
+		return question{down: bulk}
+	case kind < r.Site.Downloads+r.Site.Uploads:
+		return question{up: bulk, down: pageSize}
+	}
+
+	return smallQuestion
+}
+
+// A dialog is the client's side of a protocol, on one socket. Close says goodbye, if the protocol has a way to.
+type dialog interface {
+	ask(question) error
+	Close() error
+}
+
+// A session is a dialog that is ready for questions.
+type session struct {
+	socket net.Conn
+	dialog dialog
+	close  func()
+}
+
+// dial opens a socket to the service.
 func (r *rig) dial(from netip.Addr, deadline time.Time) (conn net.Conn, err error) {
 	dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: from.AsSlice()}, Deadline: deadline, KeepAlive: -1}
+	if !r.Site.speaks(overTCP) {
+		dialer.LocalAddr = &net.UDPAddr{IP: from.AsSlice()}
+	}
+
 	err = r.lab.Do(lab.Client, func() error {
-		conn, err = dialer.DialContext(r.ctx, "tcp", r.Site.service().String())
+		conn, err = dialer.DialContext(r.ctx, r.Site.transport(), r.Site.service().String())
 		return err
 	})
 	return conn, err
 }
 
-// ask sends a request, and follows a few redirects. It returns how that failed, or "".
-func (r *rig) ask(from netip.Addr, request string) string {
-	for range maxRedirects {
-		if failure := r.askOnce(from, request); failure != redirected {
-			return failure
-		}
+// open connects, and does the protocol's handshake. The session closes when the trial ends, at the latest.
+func (r *rig) open(from netip.Addr, deadline time.Time) (*session, error) {
+	socket, err := r.dial(from, deadline)
+	if err != nil {
+		return nil, failure("connect", err)
 	}
-	return failureLoop
+
+	closeSocket := r.closeAtEnd(socket)
+	_ = socket.SetDeadline(deadline) // fails only if the socket is closed
+
+	dialog, err := r.greet(socket)
+	if err != nil {
+		closeSocket()
+		return nil, err
+	}
+
+	return &session{socket, dialog, func() {
+		_ = socket.SetDeadline(time.Now().Add(time.Second))
+		dialog.Close()
+		closeSocket()
+	}}, nil
 }
 
-// askOnce sends a request on a new connection. It returns how that failed, redirected, or "".
-func (r *rig) askOnce(from netip.Addr, request string) string {
-	deadline := time.Now().Add(timeout)
-	idle := time.Duration(r.idle.Load())
-
-	conn, err := r.dial(from, deadline)
-	if err != nil {
-		return "connect " + reason(err)
-	}
-	defer conn.Close()
-
-	r.pause(idle)
-	if err := conn.SetDeadline(deadline.Add(idle)); err != nil {
-		return reason(err)
-	}
-	if _, err := io.WriteString(conn, request); err != nil {
-		return "send " + reason(err)
+func (r *rig) greet(socket net.Conn) (dialog, error) {
+	switch r.Site.Protocol {
+	case HTTPS:
+		return greetTLS(socket)
+	case WebSocket:
+		return greetWebSocket(socket)
+	case MariaDB:
+		return greetMariaDB(r.ctx, socket)
+	case DNS:
+		return dnsDialog{socket}, nil
 	}
 
-	response, err := http.ReadResponse(bufio.NewReader(conn), nil)
-	if err != nil {
-		return "answer " + reason(err)
-	}
-	if response.Header.Get("Location") != "" {
-		return redirected
-	}
-	if response.StatusCode != http.StatusOK {
-		return fmt.Sprint("status ", response.StatusCode)
-	}
-	if _, err := io.Copy(io.Discard, response.Body); err != nil {
-		return "body " + reason(err)
-	}
-
-	return ""
+	return newHTTPDialog(socket), nil
 }
 
-func reason(err error) string {
+// ask asks one question. The time for which it has the server wait comes on top of the deadline.
+func (s *session) ask(q question, deadline time.Time) error {
+	_ = s.socket.SetDeadline(deadline.Add(q.hold)) // fails only if the socket is closed
+	return s.dialog.ask(q)
+}
+
+// soon returns the deadline of a request that begins now.
+func soon() time.Time { return time.Now().Add(timeout) }
+
+// failure says at which stage a request failed, and how. It has no addresses, so that a report can count equal ones.
+func failure(stage string, err error) error {
 	if errno, ok := errors.AsType[syscall.Errno](err); ok {
-		return errno.Error()
+		return fmt.Errorf("%s %w", stage, errno)
 	}
 	if os.IsTimeout(err) {
-		return "timeout"
+		return fmt.Errorf("%s timeout", stage)
 	}
 
-	return err.Error()
+	return fmt.Errorf("%s %w", stage, err)
 }

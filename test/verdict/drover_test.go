@@ -70,8 +70,17 @@ func (r *rig) startPeer() error {
 }
 
 func (r *rig) writeConf(node string) error {
-	name := map[string]string{lab.Director: lab.Director, peer: "peer"}[node]
-	return os.WriteFile(r.file(node+".conf"), []byte(r.Site.keepalivedConf(name, r.service, r.file(trust.Director.FileName()))), 0o644)
+	director := setup{
+		name:      map[string]string{lab.Director: lab.Director, peer: "peer"}[node],
+		keyFile:   r.file(trust.Director.FileName()),
+		caFile:    r.file("trusted.pem"),
+		incidents: *incidents,
+	}
+
+	return errors.Join(
+		os.WriteFile(director.caFile, certificates().trusted, 0o644),
+		os.WriteFile(r.file(node+".conf"), []byte(r.Site.keepalivedConf(director, r.service)), 0o644),
+	)
 }
 
 // startDirector loads a small data path, starts a director, and waits for its API.
@@ -80,6 +89,9 @@ func (r *rig) startDirector(node string) error {
 		return err
 	}
 	if err := r.writeConf(node); err != nil {
+		return err
+	}
+	if err := r.startHook(node); err != nil {
 		return err
 	}
 

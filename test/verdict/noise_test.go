@@ -13,9 +13,6 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// scanner is the last byte of the address that scans come from. The client's node has that address too.
-const scanner = 3
-
 // makeNoise sends a scan or a flood from the client's node to the lab's VIP, until the trial ends.
 func (r *rig) makeNoise(n Noise) error {
 	var raw net.PacketConn
@@ -42,12 +39,12 @@ func (r *rig) makeNoise(n Noise) error {
 
 // disturb sends one SYN, or opens one connection.
 func (r *rig) disturb(d dice, kind NoiseKind, raw net.PacketConn) {
-	from := r.Site.outside(scanner)
+	from := r.Site.strangers()[0]
 	to := r.Site.service()
 	switch kind {
 	case ConnectScan, IdleScan:
 		r.tasks.Go(func() {
-			if conn, err := r.dial(from, time.Now().Add(timeout)); err == nil {
+			if conn, err := r.dial(from, soon()); err == nil {
 				defer conn.Close()
 				if kind == IdleScan {
 					r.pause(6 * time.Second)

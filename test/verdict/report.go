@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -14,6 +15,14 @@ func (t Trial) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "seed %d, client_check %v: %v\n", t.Seed, t.Site.Checked, t.Site)
 
+	if t.Long {
+		b.WriteString("  history: long\n")
+	}
+
+	for _, h := range t.Site.Habits {
+		fmt.Fprintf(&b, "  habit:   %v\n", h)
+	}
+
 	for _, c := range t.Changes {
 		fmt.Fprintf(&b, "  change:  %v\n", c)
 	}
@@ -25,12 +34,24 @@ func (t Trial) String() string {
 		}
 	}
 
-	failed, all := t.count(0, window)
-	late, allLate := t.count(settled, window)
-	fmt.Fprintf(&b, "  clients: %s: %d of %d failed, %d of %d after %v %s\n",
-		t.Truth(), failed, all, late, allLate, settled, strings.TrimPrefix(fmt.Sprint(failures), "map"))
+	share := func(from, to time.Duration) string {
+		failed, all := t.count(from, to)
+		return fmt.Sprint(failed, " of ", all)
+	}
 
-	return b.String() + t.verdicts()
+	fmt.Fprintf(&b, "  clients: %s: %s failed before the change, %s within %v, %s later %s\n", t.Truth(),
+		share(beginning, 0), share(0, window), window, share(window, end), strings.TrimPrefix(fmt.Sprint(failures), "map"))
+	b.WriteString(t.verdicts())
+
+	if t.turnsGreen() {
+		b.WriteString("  verdict: ok again after a problem\n")
+	}
+
+	for _, m := range t.messages(beginning, end) {
+		fmt.Fprintf(&b, "  message: %v from %s: %s %s: %s\n", m.At.Round(time.Second), m.Director, m.Kind, m.State, m.Message)
+	}
+
+	return b.String()
 }
 
 // verdicts returns a line for each code and level, with the first such problem and when such were seen.
@@ -80,6 +101,11 @@ func (r Report) count(truth Truth) int {
 	return len(slices.DeleteFunc(slices.Clone(r), func(t Trial) bool { return t.Truth() != truth }))
 }
 
+func (r Report) healthy() int {
+	_, of := r.score(silent)
+	return of
+}
+
 // Shortfalls returns a sentence for each row whose share is too low.
 func (r Report) Shortfalls() (all []string) {
 	for _, row := range rows {
@@ -90,30 +116,12 @@ func (r Report) Shortfalls() (all []string) {
 	return all
 }
 
-// String returns two tables: by block, and by row.
+// String returns three tables: by block, by protocol, and by row.
 func (r Report) String() string {
-	byBlock := map[string]Report{}
-	for _, t := range r {
-		name := t.Changes[0].Block
-		if len(t.Changes) > 1 {
-			name = "two changes"
-		}
-		byBlock[name] = append(byBlock[name], t)
-	}
-
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprint(w, "block\ttrials\tfailing\tserved\trecovered\tbetween")
-
-	for _, row := range rows {
-		fmt.Fprint(w, "\t", row.Name)
-	}
-
-	for _, name := range slices.Sorted(maps.Keys(byBlock)) {
-		fmt.Fprint(w, "\n", name, byBlock[name].cells())
-	}
-
-	fmt.Fprint(w, "\nall", r.cells(), "\n\n")
+	r.writeTable(w, "block", Trial.blockName)
+	r.writeTable(w, "protocol", func(t Trial) string { return string(t.Site.Protocol) })
 
 	for _, row := range rows {
 		if met, of := r.score(row); of > 0 {
@@ -124,6 +132,37 @@ func (r Report) String() string {
 
 	_ = w.Flush() // a Builder takes everything
 	return b.String()
+}
+
+// writeTable writes a line for each group of trials, and one for all.
+func (r Report) writeTable(w io.Writer, heading string, groupOf func(Trial) string) {
+	groups := map[string]Report{}
+	for _, t := range r {
+		name := groupOf(t)
+		groups[name] = append(groups[name], t)
+	}
+
+	fmt.Fprint(w, heading, "\ttrials\tfailing\tserved\trecovered\tbetween")
+	for _, row := range rows {
+		fmt.Fprint(w, "\t", row.Name)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		fmt.Fprint(w, "\n", name, groups[name].cells())
+	}
+
+	fmt.Fprint(w, "\nall", r.cells(), "\n\n")
+}
+
+func (t Trial) blockName() string {
+	switch len(t.Changes) {
+	case 0:
+		return "no change"
+	case 1:
+		return t.Changes[0].Block
+	}
+
+	return "two changes"
 }
 
 func (r Report) cells() string {

@@ -19,7 +19,7 @@ func (d dice) siteMachines(s Site) []string {
 func drawConntrack(d dice, s Site) Change {
 	const syn = "tcp flags & (syn | ack) == syn"
 	key := inFamily(s, "ip", "ip6") + " saddr . tcp sport"
-	rules := fmt.Sprintf("%s add @flows { %s } accept; %[1]s drop;", syn, key)
+	rules := fmt.Sprintf("tcp dport %d accept; %s add @flows { %s } accept; %[2]s drop;", hookPort, syn, key)
 
 	return script(d.siteMachines(s), Filter, "nft 'table inet conntrack { "+
 		"set flows { typeof %s; size %d; flags dynamic, timeout; timeout %ds; }; "+
@@ -34,7 +34,7 @@ func drawSNAT(d dice, s Site) Change {
 	first := d.between(20000, 60000)
 	c := script([]string{lab.Gate}, SourceNAT,
 		"nft 'table inet source { chain c { type nat hook postrouting priority 100; %s saddr %v tcp dport %d masquerade to :%d-%d; }; }'",
-		inFamily(s, "ip", "ip6"), d.clients(s), port, first, first+pick(d, 1, 2, 4, 8))
+		inFamily(s, "ip", "ip6"), d.clients(s), s.port(), first, first+pick(d, 1, 2, 4, 8))
 	return c.withIdle(d.between(2, 4))
 }
 
@@ -51,9 +51,9 @@ func drawDNAT(d dice, s Site) Change {
 	}
 
 	networks := s.networksOf(node)
-	gone := netip.AddrPortFrom(s.host(networks[len(networks)-1], nobodyHost), port)
-	return script(machines, Filter, "nft 'table inet mapping { chain c { type nat hook prerouting priority -100; %s tcp dport %d %s; }; }'",
-		match, port, pick(d, fmt.Sprint("redirect to :", d.between(8000, 8999)), fmt.Sprint("dnat ", ip, " to ", gone)))
+	gone := netip.AddrPortFrom(s.host(networks[len(networks)-1], nobodyHost), s.port())
+	return script(machines, Filter, "nft 'table inet mapping { chain c { type nat hook prerouting priority -100; %s %s dport %d %s; }; }'",
+		match, s.transport(), s.port(), pick(d, fmt.Sprint("redirect to :", d.between(8000, 8999)), fmt.Sprint("dnat ", ip, " to ", gone)))
 }
 
 // drawPolicy sends replies to a second routing table, whose gateway does not deliver them. The main table stays right.
@@ -67,7 +67,7 @@ func drawPolicy(d dice, s Site) Change {
 		selector = "from all"
 	}
 	if selector == "from all" || d.percent(30) {
-		selector += fmt.Sprint(" ipproto tcp sport ", port)
+		selector += fmt.Sprint(" ipproto ", s.transport(), " sport ", s.port())
 	}
 
 	network := pick(d, s.networksOf(node)...)

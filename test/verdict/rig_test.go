@@ -30,62 +30,108 @@ type rig struct {
 	lab       *lab.Lab
 	directors map[string]*control.Client // by node
 	service   Service
-	servers   map[string]*server
-	began     time.Time      // of the clients
+	servers   map[string]server
+	history   time.Duration  // from began to the change
 	tasks     sync.WaitGroup // end with ctx
-	visitors  sync.WaitGroup
-	idle      atomic.Int64  // a Change's Idle
-	changing  time.Duration // how long it took to make the changes
+	idle      atomic.Int64   // a Change's Idle
+	changing  time.Duration  // how long it took to make the changes
 
-	mu sync.Mutex // protects Requests and lag
+	mu sync.Mutex // protects Requests, Messages, lag, and the setting of began
 	Trial
-	lag time.Duration
+	began time.Time // of the clients
+	lag   time.Duration
 }
 
 // play runs a scenario. After an error the trial proves nothing.
-func play(ctx context.Context, s Scenario) (_ Trial, err error) {
+func play(ctx context.Context, s Scenario) (Trial, error) {
 	ctx, cancel := context.WithCancel(ctx)
-	r := &rig{ctx: ctx, service: s.Site.Service, servers: map[string]*server{}, directors: map[string]*control.Client{}, Trial: Trial{Scenario: s}}
-	defer func() {
-		cancel()
-		r.tasks.Wait()
-		if r.lab != nil {
-			err = errors.Join(err, r.lab.Down())
-		}
-	}()
+	defer cancel()
 
+	r := &rig{
+		ctx:       ctx,
+		directors: map[string]*control.Client{},
+		service:   s.Site.Service,
+		servers:   map[string]server{},
+		history:   warmUp,
+		Trial:     Trial{Scenario: s},
+		began:     time.Now(),
+	}
+	if s.Long {
+		r.history = max(warmUp, *longHistory)
+	}
+
+	changed, err := r.run()
+	cancel()
+	r.tasks.Wait()
+
+	r.countFrom(changed)
+	err = cmp.Or(r.overload(), err, r.brokenBefore())
+
+	if r.lab != nil {
+		err = errors.Join(err, r.lab.Down())
+	}
+
+	return r.Trial, err
+}
+
+// run builds the site, starts its clients, and watches it. It returns when it made the changes.
+func (r *rig) run() (changed time.Duration, err error) {
 	if err := r.build(); err != nil {
-		return r.Trial, err
+		return 0, err
 	}
 	if err := r.awaitCheck(); err != nil {
-		return r.Trial, err
+		return 0, err
 	}
 
 	// A change must come at any point of the director's rounds. The first second is for IPv6 addresses that it adds.
-	d := dice{rand.New(rand.NewPCG(s.Seed, 3))}
-	r.pause(time.Duration(d.between(1000, map[bool]int{false: 5000, true: 11000}[s.Site.Checked])) * time.Millisecond)
-	r.began = time.Now()
+	latest := 5000
+	if r.Site.Checked {
+		latest = 11000
+	}
 
-	stop := make(chan struct{})
-	r.visitors.Go(func() { r.visit(stop) })
-	changed, err := r.watch()
-	close(stop)
-	r.visitors.Wait()
+	d := dice{rand.New(rand.NewPCG(r.Seed, 3))}
+	r.pause(time.Duration(d.between(1000, latest)) * time.Millisecond)
+
+	r.begin()
+	r.startVisitors()
+	r.startHabits(false)
+	return r.watch()
+}
+
+// begin sets the clock to zero. Messages that the director has sent since its start still count.
+func (r *rig) begin() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+
+	for i := range r.Messages {
+		r.Messages[i].At -= time.Since(r.began)
+	}
+
+	r.began = time.Now()
+}
+
+// countFrom makes all recorded times count from this one.
+func (r *rig) countFrom(zero time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 
 	for i := range r.Requests {
-		r.Requests[i].At -= changed
+		r.Requests[i].At -= zero
+		r.Requests[i].Ended -= zero
 	}
 
 	for i := range r.Polls {
-		r.Polls[i].At -= changed
+		r.Polls[i].At -= zero
 	}
 
-	return r.Trial, cmp.Or(r.overload(), err, r.brokenBefore())
+	for i := range r.Messages {
+		r.Messages[i].At -= zero
+	}
 }
 
 // watch polls the verdict before and after the changes, and returns when it made them.
 func (r *rig) watch() (changed time.Duration, err error) {
-	if err := r.pollUntil(warmUp); err != nil {
+	if err := r.pollUntil(r.history); err != nil {
 		return 0, err
 	}
 
@@ -101,11 +147,25 @@ func (r *rig) watch() (changed time.Duration, err error) {
 
 	changed = time.Since(r.began)
 	r.changing = time.Since(first)
+	r.startHabits(true)
 
 	// New clients don't know the path's MTU. ip can't remove an IPv6 entry behind an unreachable
 	// route, and keeps trying.
-	err = r.shell(lab.Client, "timeout 1 "+r.Site.ip()+" route flush cache || [ $? = 124 ]")
-	return changed, cmp.Or(err, r.pollUntil(changed+window-100*time.Millisecond))
+	if err := r.shell(lab.Client, "timeout 1 "+r.Site.ip()+" route flush cache || [ $? = 124 ]"); err != nil {
+		return changed, err
+	}
+
+	// The last poll of the window, and that of the trial, come just in time to count.
+	const margin = 100 * time.Millisecond
+	for _, until := range []time.Duration{window - margin, end - margin} {
+		if err := r.pollUntil(changed + until); err != nil {
+			return changed, err
+		}
+	}
+
+	// A request that hangs needs this long to fail.
+	r.pause(timeout + time.Duration(r.idle.Load()))
+	return changed, nil
 }
 
 func (r *rig) apply(c Change) (err error) {
@@ -125,7 +185,7 @@ func (r *rig) apply(c Change) (err error) {
 		if c.Script != "" {
 			err = errors.Join(err, r.shell(node, c.Script))
 		} else {
-			err = errors.Join(err, r.run(node, c.Application))
+			err = errors.Join(err, r.servers[node].become(c.Application))
 		}
 	}
 
@@ -152,10 +212,16 @@ func (r *rig) verdict() ([]Problem, error) {
 
 	var v struct{ Problems []Problem }
 	err := r.directors[lab.Director].Do(ctx, "GET", "/v1/verdict", nil, &v)
-	return slices.DeleteFunc(v.Problems, func(p Problem) bool { return p.Level == "notice" }), err
+	return slices.DeleteFunc(v.Problems, Problem.isNotice), err
 }
 
+// noteLag records how late a client began. In a long history only the last part counts: one stall of the machine would
+// else spoil all labs that wait.
 func (r *rig) noteLag(lag time.Duration) {
+	if time.Since(r.began) < r.history-warmUp {
+		return
+	}
+
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.lag = max(r.lag, lag)
@@ -168,11 +234,14 @@ func (r *rig) overload() error {
 	return nil
 }
 
-// brokenBefore returns an error if a request failed that the change can't have hit.
+// brokenBefore returns an error if a request failed before the change began.
 func (r *rig) brokenBefore() error {
-	if failed, all := r.count(-2*warmUp, -r.changing-timeout-maxLag); failed > 0 {
-		return fmt.Errorf("%d of %d requests failed before the change", failed, all)
+	for _, request := range r.Requests {
+		if request.Failure != "" && request.Ended < -r.changing {
+			return fmt.Errorf("a request failed %v before the change: %s", -request.Ended.Round(time.Second), request.Failure)
+		}
 	}
+
 	return nil
 }
 

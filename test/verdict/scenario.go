@@ -16,6 +16,7 @@ type Scenario struct {
 	Seed    uint64
 	Site    Site
 	Changes []Change
+	Long    bool // clients come for many minutes before the change, so that the director knows their usual traffic
 }
 
 // A Change is what somebody does to a working site. Whether it harms clients is measured, not declared.
@@ -37,11 +38,12 @@ func (c Change) String() string {
 	return fmt.Sprintf("%s on %s: %s", c.Block, strings.Join(c.Machines, ","), c.Text+c.Script)
 }
 
-// A block draws changes of one kind. Its weight says how often.
+// A block draws changes of one kind, for sites with one of its protocols. Its weight says how often.
 type block struct {
-	name   string
-	weight int
-	draw   func(dice, Site) Change
+	name      string
+	weight    int
+	protocols protocols
+	draw      func(dice, Site) Change
 }
 
 // hasBlock reports whether the list has a block of this name.
@@ -49,55 +51,131 @@ func hasBlock(list []block, name string) bool {
 	return slices.ContainsFunc(list, func(b block) bool { return b.name == name })
 }
 
-var blocks = []block{
-	{"filter", 22, drawFilter},
-	{"route", 11, drawRoute},
-	{"address", 8, drawAddress},
-	{"neighbour", 7, drawNeighbour},
-	{"mtu", 7, drawMTU},
-	{"sysctl", 7, drawSysctl},
-	{"application", 13, drawApplication},
-	{"acl", 5, drawACL},
-	{"service", 8, drawService},
-	{"tune", 2, drawTune},
-	{"harmless", 4, drawHarmless},
-	{"noise", 10, drawNoise},
+// harmlessBlocks are all that happens to a healthy site.
+var harmlessBlocks = []block{
+	{"harmless", 4, anyProtocol, drawHarmless},
+	{"noise", 4, overTCP, drawNoise},
 }
 
-// Draw returns the scenario of a seed, with or without a client_check. One in five has two changes,
-// from different blocks.
-//
-// The reported blocks have dice of their own, and replace a change that is already drawn. So a new one leaves the other
-// changes of all seeds as they are.
+var blocks = slices.Concat(harmlessBlocks, []block{
+	{"filter", 22, anyProtocol, drawFilter},
+	{"route", 11, anyProtocol, drawRoute},
+	{"address", 8, anyProtocol, drawAddress},
+	{"neighbour", 7, anyProtocol, drawNeighbour},
+	{"mtu", 7, anyProtocol, drawMTU},
+	{"sysctl", 7, anyProtocol, drawSysctl},
+	{"application", 13, anyProtocol, drawApplication},
+	{"acl", 5, anyProtocol, drawACL},
+	{"service", 8, anyProtocol, drawService},
+	{"tune", 2, anyProtocol, drawTune},
+
+	{"certificate", 14, protocols{HTTPS}, drawCertificate},
+	{"plain-port", 8, protocols{HTTPS}, drawPlainPort},
+	{"behind-tls", 8, protocols{HTTPS}, drawBehindTLS},
+	{"greeting", 30, protocols{MariaDB}, drawGreeting},
+	{"datagram", 20, protocols{DNS}, drawDatagram},
+	{"fragments", 10, protocols{DNS}, drawFragments},
+	{"websocket", 20, protocols{WebSocket}, drawWebSocket},
+})
+
+// An urn holds each block as often as its weight says.
+type urn []block
+
+// fill returns an urn with the blocks that fit the site.
+func fill(list []block, s Site) *urn {
+	var u urn
+	for _, b := range list {
+		if s.speaks(b.protocols) {
+			u = append(u, slices.Repeat([]block{b}, b.weight)...)
+		}
+	}
+
+	return &u
+}
+
+// draw draws a change, and removes its block from the urn.
+func (u *urn) draw(d dice, s Site) Change {
+	b := pick(d, *u...)
+	*u = slices.DeleteFunc(*u, func(other block) bool { return other.name == b.name })
+
+	c := b.draw(d, s)
+	c.Block = b.name
+	return c
+}
+
+const (
+	healthyPercent = 30 // of the seeds draw no fault on purpose
+	longPercent    = 20 // of those are long
+)
+
+// Draw returns the scenario of a seed, with or without a client_check.
 func Draw(seed uint64, checked bool) Scenario {
 	d := dice{rand.New(rand.NewPCG(seed, 0x64726f766572))}
 	s := Scenario{Seed: seed, Site: drawSite(d, checked)}
 
-	var urn []block
-	for _, b := range blocks {
-		urn = append(urn, slices.Repeat([]block{b}, b.weight)...)
-	}
-
-	for range pick(d, 1, 1, 1, 1, 2) {
-		b := pick(d, urn...)
-		urn = slices.DeleteFunc(urn, func(other block) bool { return other.name == b.name })
-		c := b.draw(d, s.Site)
-		c.Block = b.name
-		s.Changes = append(s.Changes, c)
-	}
-
-	d = dice{rand.New(rand.NewPCG(seed, 6))}
-	urn = slices.Clone(reported)
-	for i := range s.Changes {
-		if d.percent(reportedPercent) {
-			b := pick(d, urn...)
-			urn = slices.DeleteFunc(urn, func(other block) bool { return other.name == b.name })
-			s.Changes[i] = b.draw(d, s.Site)
-			s.Changes[i].Block = b.name
-		}
+	if d.percent(healthyPercent) {
+		s.drawHealthy(d)
+	} else {
+		s.drawFaults(d)
 	}
 
 	return s
+}
+
+// drawHealthy draws habits, and at times a harmless change. Some of these sites have few steady visitors, or none.
+func (s *Scenario) drawHealthy(d dice) {
+	s.Site.Habits = drawHabits(d, s.Site, pick(d, 1, 1, 2, 3))
+	s.Long = d.percent(longPercent)
+
+	// Clients that vanish are a small share of all, so they need steady visitors beside them.
+	vanishing := slices.ContainsFunc(s.Site.Habits, func(h Habit) bool { return h.Kind == Vanishing })
+	if d.percent(40) && !vanishing {
+		s.Site.Rate = 0.1
+		if slices.ContainsFunc(s.Site.Habits, Habit.carriesSite) {
+			s.Site.Rate = 0
+		}
+	}
+
+	if d.percent(40) {
+		s.Changes = []Change{fill(harmlessBlocks, s.Site).draw(d, s.Site)}
+	}
+}
+
+// drawFaults draws habits, and a change. One in five scenarios has two changes, from different blocks.
+//
+// The reported blocks have dice of their own, and replace a change that is already drawn. So a new one leaves the other
+// changes of all seeds as they are.
+func (s *Scenario) drawFaults(d dice) {
+	s.Site.Habits = drawHabits(d, s.Site, pick(d, 0, 0, 1, 1, 2))
+
+	usual := fill(blocks, s.Site)
+	for range pick(d, 1, 1, 1, 1, 2) {
+		s.Changes = append(s.Changes, usual.draw(d, s.Site))
+	}
+
+	d = dice{rand.New(rand.NewPCG(s.Seed, 6))}
+	reports := fill(reported, s.Site)
+	for i := range s.Changes {
+		if d.percent(reportedPercent) {
+			s.Changes[i] = reports.draw(d, s.Site)
+		}
+	}
+
+	// A fault in front of the director may show only as less traffic, which means something only after a long history.
+	s.Long = !s.Site.Checked && slices.ContainsFunc(s.faults(), Change.isOutside)
+}
+
+// faults returns the changes that are not meant to be harmless.
+func (s Scenario) faults() []Change {
+	return slices.DeleteFunc(slices.Clone(s.Changes), func(c Change) bool { return c.Fact == "" })
+}
+
+// harmless reports whether nothing is meant to break.
+func (s Scenario) harmless() bool { return len(s.faults()) == 0 }
+
+// isOutside reports whether the change is on the router or the client.
+func (c Change) isOutside() bool {
+	return slices.Contains(c.Machines, lab.Gate) || slices.Contains(c.Machines, lab.Client)
 }
 
 // draws reports whether one of the changes comes from the block.

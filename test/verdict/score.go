@@ -17,60 +17,127 @@ type Row struct {
 	Percent    int // of the trials to which it applies, at least
 }
 
-// The rows.
+// The rows that decide whether the verdict can be trusted.
 var (
-	noticedWith    = Row{"noticed+", "clients fail: not ok within 20 s, with client_check", 98}
-	noticedWithout = Row{"noticed-", "clients fail below HTTP: not ok within 20 s, without it", 90}
+	silent         = Row{"silent", "a healthy site sends no message, and is always ok", 99}
+	oneIncident    = Row{"incident", "a lasting fault that is noticed: one to three messages, and never ok", 98}
+	noticedWith    = Row{"noticed+", "clients fail: not ok within 30 s, with client_check", 98}
+	noticedWithout = Row{"noticed-", "the same without it, for faults of one server or below the application", 90}
 	rightCause     = Row{"cause", "clients fail: no wrong cause as certain", 99}
-	rightMachine   = Row{"machine", "clients fail: names the changed machine", 80}
-	calm           = Row{"calm", "all are served: nothing critical", 99}
-	okBefore       = Row{"before", "ok before the change", 99}
-	listed         = Row{"listed", "clients fail as the guide lists: not ok within 20 s", 0}
-	quiet          = Row{"quiet", "all are served after noise or a harmless change: ok", 0}
-	over           = Row{"over", "some failed, but none lately: nothing critical", 0}
-
-	rows = []Row{noticedWith, noticedWithout, rightCause, rightMachine, calm, okBefore, listed, quiet, over}
 )
+
+// The other rows. Those that demand 0 % only inform.
+var (
+	rightMachine = Row{"machine", "clients fail: names the changed machine", 80}
+	calm         = Row{"calm", "all are served: nothing critical", 99}
+	okBefore     = Row{"before", "ok before the change, and no message", 99}
+	noticedRest  = Row{"rest", "not ok within 30 s, for the faults that noticed- leaves out", 0}
+	listed       = Row{"listed", "not ok within 30 s, for the faults that the guide lists as gaps", 0}
+	over         = Row{"over", "some failed, but none lately: nothing critical", 0}
+)
+
+var rows = []Row{
+	silent, oneIncident, noticedWith, noticedWithout, rightCause,
+	rightMachine, calm, okBefore, noticedRest, listed, over,
+}
+
+// messagesPerFault allows one when an incident has lasted, one if it gets worse, and one when it has stayed away.
+const messagesPerFault = 3
 
 // Marks returns the rows that apply to the trial, and whether the verdict met each. A wrong cause
 // or a false alarm counts even if it lasts for one poll. Where clients have recovered, only the
-// window's last two seconds count.
+// trial's last two seconds count.
 func (t Trial) Marks() map[Row]bool {
-	before := t.problems(-warmUp, -1)
-	after := t.problems(0, window)
-	marks := map[Row]bool{okBefore: len(before) == 0}
-	critical := func(p Problem) bool { return p.Level == "critical" }
+	marks := map[Row]bool{okBefore: t.silentUntil(-1)}
+	if t.Healthy() {
+		marks[silent] = t.silentUntil(end)
+	}
+
 	switch t.Truth() {
 	case Served:
-		marks[calm] = !slices.ContainsFunc(after, critical)
-		if !slices.ContainsFunc(t.Changes, func(c Change) bool { return c.Fact != "" }) {
-			marks[quiet] = len(after) == 0
-		}
-
+		marks[calm] = !slices.ContainsFunc(t.problems(0, end), Problem.isCritical)
 	case Recovered:
-		marks[over] = !slices.ContainsFunc(t.problems(window-2*time.Second, window), critical)
-
+		marks[over] = !slices.ContainsFunc(t.problems(end-2*time.Second, end), Problem.isCritical)
 	case Failing:
-		marks[rightCause] = !slices.ContainsFunc(after, t.wrongCause)
-		fresh := slices.DeleteFunc(after, func(p Problem) bool { // a false alarm that goes on earns nothing
-			return slices.ContainsFunc(before, func(old Problem) bool { return old.Code == p.Code })
-		})
-		switch {
-		case slices.ContainsFunc(t.Changes, Change.isListed):
-			marks[listed] = len(fresh) > 0
-			return marks
-		case t.Site.Checked:
-			marks[noticedWith] = len(fresh) > 0
-		case t.failing(failure500, failureLoop, failureShort):
-			marks[noticedWithout] = len(fresh) > 0
-		default:
-			return marks
-		}
-
-		marks[rightMachine] = slices.ContainsFunc(fresh, t.namesChanged)
+		t.markFailing(marks)
 	}
 
 	return marks
+}
+
+// silentUntil reports whether all polls were ok up to this time, and no message came.
+func (t Trial) silentUntil(to time.Duration) bool {
+	return len(t.problems(beginning, to)) == 0 && len(t.messages(beginning, to)) == 0
+}
+
+// markFailing adds the marks of a trial whose clients fail.
+func (t Trial) markFailing(marks map[Row]bool) {
+	marks[rightCause] = !slices.ContainsFunc(t.claimed(0), t.wrongCause)
+
+	fresh := t.freshProblems()
+	noticed := len(fresh) > 0
+	row := t.noticedRow()
+	marks[row] = noticed
+
+	if noticed && t.lasts() {
+		sent := len(t.messages(0, end))
+		allowed := messagesPerFault * max(1, len(t.faults()))
+		marks[oneIncident] = sent >= 1 && sent <= allowed && !t.turnsGreen()
+	}
+
+	switch {
+	case slices.ContainsFunc(t.Changes, Change.isListed):
+		marks[listed] = noticed
+	case row != noticedRest:
+		marks[rightMachine] = slices.ContainsFunc(fresh, t.namesChanged)
+	}
+}
+
+// freshProblems returns the problems in the window. A false alarm that goes on from before the change earns nothing.
+func (t Trial) freshProblems() []Problem {
+	before := t.problems(-warmUp, -1)
+	return slices.DeleteFunc(t.problems(0, window), func(p Problem) bool {
+		return slices.ContainsFunc(before, func(old Problem) bool { return old.Code == p.Code })
+	})
+}
+
+// noticedRow returns the row that counts whether the verdict noticed the failing clients.
+func (t Trial) noticedRow() Row {
+	switch {
+	case t.Site.Checked:
+		return noticedWith
+	case slices.ContainsFunc(t.Changes, t.needsCheck):
+		return noticedRest
+	}
+
+	return noticedWithout
+}
+
+// needsCheck reports whether only a client_check has to find a change. That is so for a fault in the application of
+// all servers, and for UDP replies from the wrong address that don't pass the director.
+func (t Trial) needsCheck(c Change) bool {
+	everywhere := c.Fact == BadApplication && len(c.Machines) > 1
+	unseen := c.Application.Does == WrongSource && !t.Site.Mode.Translates()
+	return everywhere || unseen
+}
+
+// turnsGreen reports whether, after the change, a poll that is ok follows one that is not.
+func (t Trial) turnsGreen() bool {
+	alarmed := false
+	for _, p := range t.Polls {
+		if p.At < 0 || p.At > end {
+			continue
+		}
+
+		ok := len(p.Problems) == 0
+		if ok && alarmed {
+			return true
+		}
+
+		alarmed = !ok
+	}
+
+	return false
 }
 
 // isListed reports whether a change is of the kind that docs/guide/doctor.md says the verdict may
@@ -93,7 +160,7 @@ func (t Trial) Missed() (names []string) {
 
 // UnknownCodes returns the codes that neither claims nor symptoms has, of problems without a list of causes.
 func (t Trial) UnknownCodes() (codes []string) {
-	for _, p := range t.problems(-warmUp, window) {
+	for _, p := range t.claimed(beginning) {
 		if _, known := claims[p.Code]; !known && len(p.Causes) == 0 && !slices.Contains(symptoms, p.Code) {
 			codes = append(codes, p.Code)
 		}

@@ -10,19 +10,40 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 )
 
-// madeUp returns a trial in which rs1 has lost its VIP. Each character of results is the request of
-// one second after the change: "." is served, "5" gets a 500, "3" a redirect loop, "s" a short
-// body, and "x" times out.
+// stride is the time between the requests of a made-up trial.
+const stride = 2500 * time.Millisecond
+
+// madeUp returns a trial in which rs1 has lost its VIP. Each character of results is a request, from
+// the change on: "." is served, and "x" times out. Spaces mark where things have settled, and the window's end.
 func madeUp(results string, polls ...Poll) Trial {
 	t := Trial{Polls: polls}
-	t.Site = Site{Mode: lab.DR, Layout: lab.Router, Family: lab.V4, Servers: lab.Servers}
+	t.Site = Site{Mode: lab.DR, Layout: lab.Router, Family: lab.V4, Servers: lab.Servers, Clients: 8}
 	t.Changes = []Change{{Block: "address", Machines: []string{"rs1"}, Fact: NoVIP}}
 
-	for i, r := range results {
-		failure := map[rune]string{'5': failure500, '3': failureLoop, 's': failureShort, 'x': "timeout"}[r]
-		t.Requests = append(t.Requests, Request{time.Duration(i) * time.Second, failure})
+	for i, r := range strings.ReplaceAll(results, " ", "") {
+		failure := map[rune]string{'x': "timeout"}[r]
+		t.Requests = append(t.Requests, Request{At: time.Duration(i) * stride, Failure: failure})
 	}
 
+	return t
+}
+
+// sending returns the trial with a message at each of these seconds.
+func (t Trial) sending(seconds ...int) Trial {
+	for _, second := range seconds {
+		t.Messages = append(t.Messages, Message{At: time.Duration(second) * time.Second})
+	}
+	return t
+}
+
+// after returns the trial with other changes.
+func (t Trial) after(changes ...Change) Trial {
+	t.Changes = changes
+	return t
+}
+
+func (t Trial) checked() Trial {
+	t.Site.Checked = true
 	return t
 }
 
@@ -35,60 +56,111 @@ func about(server, level, code string, causes ...string) Problem {
 }
 
 const (
-	allServed = "...................."
-	allFail   = "xxxxxxxxxxxxxxxxxxxx"
-	recovers  = "xxxxxxxxxx.........."
+	allServed = ".... ........ .................."
+	allFail   = "xxxx xxxxxxxx xxxxxxxxxxxxxxxxxx"
+	recovers  = "xxxx ........ .................."
+	passes    = "xxxx xxxxxxxx xxxxxxxxxxxx......"
 )
 
 func TestTruth(t *testing.T) {
 	for results, want := range map[string]Truth{
-		allServed:              Served,
-		allServed + "x":        Served,
-		allFail:                Failing,
-		recovers:               Recovered,
-		"xxx.......xxx.......": Failing,
-		"xx........xxx.......": Between,
-		"xxxxxxxxxxxx........": Between,
+		"":                                 Between,
+		allServed:                          Served,
+		allServed + "x":                    Served,
+		allFail:                            Failing,
+		passes:                             Failing,
+		recovers:                           Recovered,
+		"x... xxx..... ..................": Failing,
+		".... xxx..... ..................": Between,
+		"xxxx xx...... ..................": Between,
+		".... ........ .................x": Between,
 	} {
 		if got := madeUp(results).Truth(); got != want {
-			t.Errorf("%s is %s, want %s", results, got, want)
+			t.Errorf("%q is %s, want %s", results, got, want)
 		}
 	}
 }
 
-func TestMissed(t *testing.T) {
+// marked returns the rows that apply to a trial, apart from a met "before". A missed row has a "!".
+func marked(trial Trial) string {
+	marks := trial.Marks()
+
+	var names []string
+	for _, row := range rows {
+		met, applies := marks[row]
+		switch {
+		case applies && !met:
+			names = append(names, "!"+row.Name)
+		case applies && row != okBefore:
+			names = append(names, row.Name)
+		}
+	}
+
+	return strings.Join(names, " ")
+}
+
+func TestMarks(t *testing.T) {
 	const rs1, rs2 = "192.0.2.11:80", "192.0.2.12:80"
 	right := about(rs1, "critical", "server_lacks_vip")
+	wrong := about(rs1, "critical", "nat_gateway")
 	down := about(rs1, "warning", "server_down")
-	checked := madeUp(strings.Repeat("5", 20))
-	checked.Site.Checked = true
 
-	noisy := madeUp(allServed, at(5, down))
-	noisy.Changes[0].Fact = ""
+	noise := Change{Block: "noise", Machines: []string{lab.Client}}
+	filter := Change{Block: "filter", Machines: []string{"rs1"}, Fact: Filter}
+	oneHangs := Change{Machines: []string{"rs1"}, Fact: BadApplication}
+	allHang := Change{Machines: lab.Servers, Fact: BadApplication}
+	allStop := Change{Machines: lab.Servers, Fact: NoListener}
+	wrongSource := Change{Machines: []string{"rs1"}, Fact: BadApplication, Application: Application{Does: WrongSource}}
+	gap := Change{Block: "snat", Machines: []string{lab.Gate}, Fact: SourceNAT}
+
+	found := madeUp(allFail, at(5, right))
+	wrongMessage := found.sending(15)
+	wrongMessage.Messages[0].Incident.Problems = []Problem{wrong}
 
 	for name, row := range map[string]struct {
 		trial Trial
 		want  string
 	}{
-		"found":                  {madeUp(allFail, at(20, right)), ""},
-		"too late":               {madeUp(allFail, at(21, right)), "noticed- machine"},
-		"a symptom":              {madeUp(allFail, at(5, down)), ""},
-		"wrong cause, once":      {madeUp(allFail, at(5, about(rs1, "critical", "nat_gateway")), at(6, right)), "cause"},
-		"wrong cause, uncertain": {madeUp(allFail, at(5, about(rs1, "critical", "nat_gateway", "route"))), ""},
-		"wrong server":           {madeUp(allFail, at(5, about(rs2, "critical", "server_lacks_vip"))), "cause machine"},
-		"old alarm":              {madeUp(allFail, at(-3, down), at(5, down)), "noticed- machine before"},
-		"500 without a check":    {madeUp(strings.Repeat("5", 20)), ""},
-		"loop without a check":   {madeUp(strings.Repeat("3", 20)), ""},
-		"short without a check":  {madeUp(strings.Repeat("s", 20)), ""},
-		"500 with a check":       {checked, "noticed+ machine"},
-		"served, warning":        {madeUp(allServed, at(5, down)), ""},
-		"harmless, warning":      {noisy, "quiet"},
-		"served, critical":       {madeUp(allServed, at(5, right)), "calm"},
-		"recovered in time":      {madeUp(recovers, at(12, right)), ""},
-		"still critical":         {madeUp(recovers, at(19, right)), "over"},
+		"healthy":                  {madeUp(allServed, at(5)).after(), "silent calm"},
+		"healthy, with noise":      {madeUp(allServed).after(noise), "silent calm"},
+		"healthy, a warning":       {madeUp(allServed, at(74, down)).after(), "!silent calm"},
+		"healthy, a message":       {madeUp(allServed).after().sending(74), "!silent calm"},
+		"healthy, long before":     {madeUp(allServed, at(-600, down)).after(), "!silent calm !before"},
+		"healthy, an early one":    {madeUp(allServed).after().sending(-600), "!silent calm !before"},
+		"harmless, but some fail":  {madeUp(recovers).after(noise), "over"},
+		"a fault, served, warning": {madeUp(allServed, at(5, down)).sending(35), "calm"},
+		"served, critical":         {madeUp(allServed, at(5, right)), "!calm"},
+		"recovered in time":        {madeUp(recovers, at(12, right)), "over"},
+		"still critical":           {madeUp(recovers, at(74, right)), "!over"},
+
+		"just in time":   {madeUp(allFail, at(29), at(30, right)).sending(60), "incident noticed- cause machine"},
+		"too late":       {madeUp(allFail, at(31, right)), "!noticed- cause !machine"},
+		"old alarm":      {madeUp(allFail, at(-3, down), at(5, down)), "!noticed- cause !machine !before"},
+		"no message":     {found, "!incident noticed- cause machine"},
+		"late message":   {found.sending(76), "!incident noticed- cause machine"},
+		"three messages": {found.sending(15, 15, 40), "incident noticed- cause machine"},
+		"four messages":  {found.sending(15, 15, 40, 40), "!incident noticed- cause machine"},
+		"two faults":     {found.after(filter, oneHangs).sending(15, 15, 40, 40), "incident noticed- cause machine"},
+		"one and noise":  {found.after(filter, noise).sending(15, 15, 40, 40), "!incident noticed- cause machine"},
+		"green once":     {madeUp(allFail, at(5, right), at(70), at(71, right)).sending(15), "!incident noticed- cause machine"},
+		"not lasting":    {madeUp(passes, at(5, right), at(70)), "noticed- cause machine"},
+
+		"all applications":        {madeUp(allFail).after(allHang), "cause !rest"},
+		"the same, with a check":  {madeUp(allFail).after(allHang).checked(), "!noticed+ cause !machine"},
+		"the same, but noticed":   {madeUp(allFail, at(5, down)).after(allHang), "!incident cause rest"},
+		"one application":         {madeUp(allFail).after(oneHangs), "!noticed- cause !machine"},
+		"no listener at all":      {madeUp(allFail).after(allStop), "!noticed- cause !machine"},
+		"wrong source with DR":    {madeUp(allFail).after(wrongSource), "cause !rest"},
+		"wrong source, and check": {madeUp(allFail).after(wrongSource).checked(), "!noticed+ cause !machine"},
+		"a gap still counts":      {madeUp(allFail).after(gap), "!noticed- cause !listed"},
+
+		"wrong cause, once":      {madeUp(passes, at(5, right), at(70, wrong)), "noticed- !cause machine"},
+		"wrong cause, sent":      {wrongMessage, "incident noticed- !cause machine"},
+		"wrong cause, uncertain": {madeUp(passes, at(5, about(rs1, "critical", "nat_gateway", "route"))), "noticed- cause machine"},
+		"wrong server":           {madeUp(passes, at(5, about(rs2, "critical", "server_lacks_vip"))), "noticed- !cause !machine"},
 	} {
-		if got := strings.Join(row.trial.Missed(), " "); got != row.want {
-			t.Errorf("%s: missed %q, want %q", name, got, row.want)
+		if got := marked(row.trial); got != row.want {
+			t.Errorf("%s: marked %q, want %q", name, got, row.want)
 		}
 	}
 }
@@ -104,10 +176,10 @@ func TestNames(t *testing.T) {
 		"IPv6 with a port":    {lab.V6, Problem{What: "[2001:db8:2::11]:80 is down"}, "rs1"},
 		"a server's name":     {lab.V6, Problem{Why: "rs1: no answer"}, "rs1"},
 		"common nouns":        {lab.V4, Problem{What: "No client passes the router or the director"}, ""},
-		"only in passing":     {lab.V4, Problem{Advice: "on director, ping 192.0.2.1", Evidence: "from 203.0.113.8"}, ""},
+		"only in passing":     {lab.V4, Problem{Advice: "on director, ping 192.0.2.1", Evidence: "from 203.0.113.9"}, ""},
 		"only as sender":      {lab.V4, Problem{What: "Requests from rs1 fail", Values: map[string]string{"from": "rs1"}}, ""},
 		"director as machine": {lab.V4, Problem{Machine: "director"}, "director"},
-		"director as subject": {lab.V4, Problem{What: "The director drops 203.0.113.8"}, "client director"},
+		"director as subject": {lab.V4, Problem{What: "The director drops 203.0.113.9"}, "client director"},
 	} {
 		trial := madeUp("")
 		trial.Site.Family = row.family
@@ -126,7 +198,7 @@ func TestNames(t *testing.T) {
 }
 
 func TestHarmlessChangeEarnsNothing(t *testing.T) {
-	trial := madeUp(allFail, at(5, about("192.0.2.12", "warning", "server_down")))
+	trial := madeUp(passes, at(5, about("192.0.2.12", "warning", "server_down")))
 	trial.Changes = append(trial.Changes, Change{Machines: []string{"rs2"}})
 	if diff := cmp.Diff([]string{"machine"}, trial.Missed()); diff != "" {
 		t.Errorf("(-want +got)\n%s", diff)
@@ -143,7 +215,7 @@ func TestUnknownCodes(t *testing.T) {
 func TestShortfalls(t *testing.T) {
 	report := Report{madeUp(allFail)}
 	for range 4 {
-		report = append(report, madeUp(allFail, at(5, about("192.0.2.11", "warning", "server_down"))))
+		report = append(report, madeUp(passes, at(5, about("192.0.2.11", "warning", "server_down"))))
 	}
 
 	want := []string{noticedWithout.Text + ": 4 of 5, want 90%"} // 4 of 5 is enough for the machine

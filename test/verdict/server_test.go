@@ -4,69 +4,110 @@ import (
 	"bufio"
 	"cmp"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
-	"net/http"
-	"net/netip"
-	"strconv"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"time"
 )
 
-// idleLimit is how long a server keeps a connection.
+// idleLimit is how long a server that hangs keeps a connection.
 const idleLimit = time.Minute
 
-// A server is the application of a real server. It answers /N with N bytes.
-type server struct {
-	application atomic.Pointer[Application]
-	listener    net.Listener
+// A server is the program on a real server.
+type server interface {
+	// become replaces the application. The first call starts the program, with the zero Application.
+	become(Application) error
 }
 
-// run replaces the application of a node.
-func (r *rig) run(node string, a Application) error {
-	s := r.servers[node]
-	s.application.Store(&a)
+func (r *rig) newServer(node string) server {
+	switch r.Site.Protocol {
+	case MariaDB:
+		return &database{rig: r, node: node}
+	case DNS:
+		return &nameServer{rig: r, node: node}
+	}
 
-	address := fmt.Sprint(":", port)
+	return &webServer{rig: r, node: node}
+}
+
+// A changeable holds the application of a server that runs in this process.
+type changeable struct{ current atomic.Pointer[Application] }
+
+// applicationFor returns the application for a connection that has drawn this lot, from 0 to 99.
+func (c *changeable) applicationFor(lot int) Application {
+	if a := *c.current.Load(); lot < a.Percent {
+		return a
+	}
+	return Application{}
+}
+
+// A webServer serves HTTP, HTTPS and WebSockets.
+type webServer struct {
+	changeable
+
+	rig      *rig
+	node     string
+	listener net.Listener
+}
+
+func (s *webServer) become(a Application) (err error) {
+	s.current.Store(&a)
+
+	site := s.rig.Site
 	switch {
+	case s.listener == nil:
+		return s.start()
 	case a.Does == Stops:
 		return s.listener.Close()
 	case a.Does == BindsOwn:
 		s.listener.Close()
-		address = netip.AddrPortFrom(r.Site.server(node), port).String()
+		s.listener, err = s.listen(site.server(s.node).String(), site.port())
+		return err
 	case a.Does == AcceptsSlowly:
 		return setBacklog(s.listener, a.Backlog)
-	case s.listener != nil:
-		return nil
 	}
 
-	return r.lab.Do(node, func() error {
-		config := net.ListenConfig{KeepAlive: -1}
-		config.SetMultipathTCP(false)
+	return nil
+}
 
-		listener, err := config.Listen(r.ctx, inFamily(r.Site, "tcp4", "tcp6"), address)
-		if err != nil {
+func (s *webServer) start() (err error) {
+	if s.rig.Site.Protocol == HTTPS {
+		if _, err := s.listen("", plainPort); err != nil {
 			return err
 		}
+	}
 
-		s.listener = listener
-		r.closeAtEnd(listener)
+	s.listener, err = s.listen("", s.rig.Site.port())
+	return err
+}
 
-		r.tasks.Go(func() {
-			for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-				a := *s.application.Load()
-				r.tasks.Go(func() { r.serve(conn.(*net.TCPConn), a) })
-				if a.Does == AcceptsSlowly {
-					r.pause(a.Delay)
-				}
-			}
-		})
+// listen serves a port until the trial ends, or the result is closed.
+func (s *webServer) listen(host string, port uint16) (listener net.Listener, err error) {
+	config := net.ListenConfig{KeepAlive: -1}
+	config.SetMultipathTCP(false)
 
-		return nil
+	r := s.rig
+	err = r.lab.Do(s.node, func() error {
+		listener, err = config.Listen(r.ctx, inFamily(r.Site, "tcp4", "tcp6"), net.JoinHostPort(host, fmt.Sprint(port)))
+		return err
 	})
+	if err != nil {
+		return nil, err
+	}
+
+	r.closeAtEnd(listener)
+	r.tasks.Go(func() {
+		for socket, err := listener.Accept(); err == nil; socket, err = listener.Accept() {
+			r.tasks.Go(func() { s.serve(socket, port != plainPort) })
+
+			if a := s.current.Load(); a.Does == AcceptsSlowly {
+				r.pause(a.Delay)
+			}
+		}
+	})
+
+	return listener, nil
 }
 
 func setBacklog(listener net.Listener, backlog int) error {
@@ -78,14 +119,13 @@ func setBacklog(listener net.Listener, backlog int) error {
 	return cmp.Or(errControl, err)
 }
 
-// serve handles one connection. The client reports what goes wrong.
-func (r *rig) serve(conn *net.TCPConn, a Application) {
-	defer r.closeAtEnd(conn)()
+// serve handles one connection. A later change of the application reaches it too.
+func (s *webServer) serve(socket net.Conn, isTLS bool) {
+	r := s.rig
+	defer r.closeAtEnd(socket)()
 
-	if rand.IntN(100) >= a.Percent {
-		a = Application{}
-	}
-
+	lot := rand.IntN(100)
+	a := s.applicationFor(lot)
 	switch a.Does {
 	case ClosesAtOnce:
 		return
@@ -94,51 +134,24 @@ func (r *rig) serve(conn *net.TCPConn, a Application) {
 		return
 	}
 
-	request, err := http.ReadRequest(bufio.NewReader(conn))
-	if err != nil {
-		respond(conn, http.StatusBadRequest, 150)
-		return
+	conn := socket
+	if isTLS && a.Does != SpeaksPlain {
+		conn = serverTLS(socket, a)
+		defer conn.Close()
 	}
 
-	if _, err := io.Copy(io.Discard, request.Body); err != nil {
-		return
-	}
-
-	size, err := strconv.Atoi(strings.TrimPrefix(request.URL.Path, "/"))
-	if err != nil || size > len(filler) {
-		size = pageSize
-	}
-
-	switch a.Does {
-	case Resets:
-		_ = conn.SetLinger(0) // fails only if the connection is closed
-		return
-	case Closes:
-		return
-	case Stalls:
-		r.pause(idleLimit)
-		return
-	case Answers500:
-		respond(conn, http.StatusInternalServerError, pageSize)
-	case Redirects:
-		fmt.Fprintf(conn, "HTTP/1.1 %d %s\r\nLocation: http://%s%s\r\nContent-Length: 0\r\n\r\n",
-			a.Status, http.StatusText(a.Status), request.Host, request.URL.Path)
-	case Truncates:
-		fmt.Fprintf(conn, "HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", size, filler[:min(size, a.Buffer)])
-		if size > a.Buffer {
-			return
-		}
-	default:
-		r.pause(a.Delay)
-		respond(conn, http.StatusOK, size)
-	}
-
-	if !request.Close {
-		_, _ = io.Copy(io.Discard, conn) // until the client closes
-	}
+	_ = conn.SetDeadline(r.firstRequestDeadline()) // fails only if the socket is closed
+	r.serveHTTP(exchange{conn, socket, bufio.NewReader(conn), func() Application { return s.applicationFor(lot) }})
 }
 
-func respond(conn net.Conn, status, size int) {
-	fmt.Fprintf(conn, "HTTP/1.1 %d %s\r\nContent-Length: %d\r\n\r\n%s",
-		status, http.StatusText(status), size, filler[:size])
+// firstRequestDeadline returns when a server closes a new connection that has asked nothing. Only a site with
+// preconnects has such a limit, and it leaves time for clients that a change makes idle.
+func (r *rig) firstRequestDeadline() time.Time {
+	for _, h := range r.Site.Habits {
+		if h.Kind == Preconnects {
+			return time.Now().Add(h.Time + time.Duration(r.idle.Load()))
+		}
+	}
+
+	return time.Time{}
 }

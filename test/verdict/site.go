@@ -10,24 +10,30 @@ import (
 
 // A Site is a lab that serves all its clients.
 type Site struct {
-	Mode    lab.Mode
-	Layout  lab.Layout
-	Family  lab.Family
-	Servers []string
-	Service Service
-	Checked bool // the service has a client_check, and machines that send it
+	Protocol Protocol
+	Mode     lab.Mode
+	Layout   lab.Layout
+	Family   lab.Family
+	Servers  []string
+	Service  Service
+	Checked  bool // the service has a client_check, and machines that send it
 
-	Rate               int // requests a second
-	Downloads, Uploads int // percent of the requests; the others fetch a small page
+	Clients int // how many addresses they have
+	Habits  []Habit
+
+	Rate               float64 // steady visitors a second
+	Downloads, Uploads int     // percent of the requests; the others fetch a small page
 }
 
 func drawSite(d dice, checked bool) Site {
 	s := Site{
+		Protocol:  drawProtocol(d),
 		Mode:      pick(d, lab.DR, lab.NAT, lab.TUN, lab.FNAT),
 		Family:    pick(d, lab.V4, lab.V6),
 		Servers:   lab.Servers[:d.between(2, 3)],
 		Checked:   checked,
-		Rate:      d.between(4, 8),
+		Rate:      float64(d.between(4, 8)),
+		Clients:   pick(d, 1, d.between(2, 9), d.between(10, 20), d.between(10, 40), d.between(20, 40)),
 		Downloads: d.between(15, 45),
 		Uploads:   d.between(10, 35),
 	}
@@ -40,9 +46,10 @@ func drawSite(d dice, checked bool) Site {
 	})...)
 	s.Service = Service{Method: s.Mode, Scheduler: pick(d, "rr", "wrr", "wlc", "lc", "sh"), DelayLoop: d.between(2, 3)}
 	s.Service.LocalAddress = s.Mode == lab.FNAT && d.percent(50)
+	s.Service.OnlyPings = s.Protocol == DNS && d.percent(50)
 
 	for i := range s.Service.Servers {
-		s.Service.Servers[i] = RealServer{Port: port, Weight: 1}
+		s.Service.Servers[i] = RealServer{Port: s.port(), Weight: 1}
 	}
 
 	return s
@@ -55,8 +62,8 @@ const peer = "rs3"
 func (s Site) hasPeer() bool { return s.Checked && s.Mode == lab.NAT }
 
 func (s Site) String() string {
-	return fmt.Sprintf("%s %s, layout %s, %d servers, %s, %d requests/s (%d%% downloads, %d%% uploads)",
-		s.Mode, s.Family, s.Layout, len(s.Servers), s.Service.Scheduler, s.Rate, s.Downloads, s.Uploads)
+	return fmt.Sprintf("%s by %s %s, layout %s, %d servers, %s, %d clients, %v requests/s (%d%% downloads, %d%% uploads)",
+		s.Protocol, s.Mode, s.Family, s.Layout, len(s.Servers), s.Service.Scheduler, s.Clients, s.Rate, s.Downloads, s.Uploads)
 }
 
 // The lab's networks.
@@ -75,8 +82,6 @@ const (
 	localHost    = 200
 	routerHost   = 254
 )
-
-const port = 80
 
 // inFamily returns the value for the site's family.
 func inFamily[T any](s Site, v4, v6 T) T {
@@ -98,7 +103,7 @@ func (s Site) network(number int) netip.Prefix {
 
 func (s Site) vip() netip.Addr { return s.host(frontNet, vipHost) }
 
-func (s Site) service() netip.AddrPort { return netip.AddrPortFrom(s.vip(), port) }
+func (s Site) service() netip.AddrPort { return netip.AddrPortFrom(s.vip(), s.port()) }
 
 func single(a netip.Addr) netip.Prefix { return netip.PrefixFrom(a, a.BitLen()) }
 
@@ -127,10 +132,23 @@ func (s Site) outsiders(first byte, bits int) netip.Prefix {
 	return netip.PrefixFrom(s.outside(first), s.vip().BitLen()-bits)
 }
 
+// clients returns addresses that spread from 9 to 127. They are odd, because the lab's own client has an even one.
 func (s Site) clients() (all []netip.Addr) {
-	for last := byte(8); last < 128; last += 17 {
-		all = append(all, s.outside(last))
+	const first, odd = 9, 60
+	for i := range s.Clients {
+		all = append(all, s.outside(byte(first+2*(i*odd/s.Clients))))
 	}
+
+	return all
+}
+
+// strangers returns the addresses that scans and junk come from. The client's node has them too.
+func (s Site) strangers() (all []netip.Addr) {
+	const first = 3
+	for i := range byte(maxStrangers) {
+		all = append(all, s.outside(first+i))
+	}
+
 	return all
 }
 

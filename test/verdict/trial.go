@@ -1,16 +1,23 @@
 package verdict
 
 import (
+	"math"
 	"slices"
 	"time"
 )
 
 // The times of a trial.
 const (
-	warmUp  = 16 * time.Second // of clients before the change
-	window  = 20 * time.Second // after the change
-	settled = 10 * time.Second // after the change; by then the health checks have removed a server that fails them
+	warmUp  = 16 * time.Second // of clients before the change, unless the scenario is long
 	timeout = 4 * time.Second  // of a request
+
+	// These count from the change.
+	settled = 10 * time.Second // by then the health checks have removed a server that fails them
+	window  = 30 * time.Second // by then the verdict must have noticed
+	end     = 75 * time.Second // a warning's message leaves 30 s after its finding, and the rest is slack
+
+	// beginning is earlier than all that a trial records.
+	beginning = time.Duration(math.MinInt64)
 )
 
 // A Trial is the record of a scenario that has run. Its times count from the change, so those before it are negative.
@@ -18,22 +25,16 @@ type Trial struct {
 	Scenario
 	Requests []Request
 	Polls    []Poll
+	Messages []Message // of all directors
 }
 
 // A Request is what one client got.
 type Request struct {
-	At      time.Duration // when it began
-	Failure string        // empty if it was served
+	At, Ended time.Duration
+	Failure   string // empty if it was served
 }
 
-// The failures that only HTTP shows. TCP sees a request, an answer and an orderly close.
-const (
-	failure500   = "status 500"
-	failureLoop  = "too many redirects"
-	failureShort = "body unexpected EOF"
-)
-
-// A Poll is the verdict at one time, without its notices.
+// A Poll is the verdict at one time, without its notices. "drover status --check" exits 0 if there are no problems.
 type Poll struct {
 	At       time.Duration
 	Problems []Problem
@@ -47,49 +48,74 @@ type Problem struct {
 	Causes                      []string
 }
 
-// A Truth says what the clients got after the change.
+// A Message is one POST to a director's web hook. It counts whatever it says, because each one disturbs somebody.
+type Message struct {
+	At time.Duration `json:"-"`
+
+	Director, Kind, State, Message string
+	Incident                       struct{ Problems []Problem }
+}
+
+// A Truth says what the clients got.
 type Truth string
 
 // The truths.
 const (
 	Failing   Truth = "failing"   // more than a quarter failed, both in the window and in its settled part
 	Served    Truth = "served"    // none failed
-	Recovered Truth = "recovered" // some failed, but none in the settled part
+	Recovered Truth = "recovered" // some failed, but none that began after things had settled
 	Between   Truth = "between"   // anything else; the verdict may say what it likes
 )
 
 // Truth classifies the clients' results.
 func (t Trial) Truth() Truth {
-	failed, _ := t.count(0, window)
-	late, _ := t.count(settled, window)
+	failed, all := t.count(beginning, end)
+	late, _ := t.count(settled, end)
+
 	switch {
+	case all == 0:
+		return Between
 	case failed == 0:
 		return Served
 	case late == 0:
 		return Recovered
-	case t.failing():
+	case t.fails(0, window) && t.fails(settled, window):
 		return Failing
 	}
 
 	return Between
 }
 
-// failing reports whether more than a quarter fail, apart from the ignored kinds of failure.
-func (t Trial) failing(ignored ...string) bool {
-	failed, all := t.count(0, window, ignored...)
-	late, allLate := t.count(settled, window, ignored...)
-	return 4*failed > all && 4*late > allLate
+// Healthy reports whether nothing was broken, and all clients were served.
+func (t Trial) Healthy() bool { return t.harmless() && t.Truth() == Served }
+
+// lasts reports whether clients go on failing from the window to the trial's end.
+func (t Trial) lasts() bool {
+	const stretch = 15 * time.Second
+	for from := window; from < end; from += stretch {
+		if !t.fails(from, from+stretch) {
+			return false
+		}
+	}
+
+	return true
+}
+
+// fails reports whether more than a quarter of the requests failed that began in [from, to).
+func (t Trial) fails(from, to time.Duration) bool {
+	failed, all := t.count(from, to)
+	return 4*failed > all
 }
 
 // count counts the requests that began in [from, to).
-func (t Trial) count(from, to time.Duration, ignored ...string) (failed, all int) {
+func (t Trial) count(from, to time.Duration) (failed, all int) {
 	for _, r := range t.Requests {
 		if r.At < from || r.At >= to {
 			continue
 		}
 
 		all++
-		if r.Failure != "" && !slices.Contains(ignored, r.Failure) {
+		if r.Failure != "" {
 			failed++
 		}
 	}
@@ -106,3 +132,22 @@ func (t Trial) problems(from, to time.Duration) (all []Problem) {
 	}
 	return all
 }
+
+// messages returns the messages that arrived in [from, to].
+func (t Trial) messages(from, to time.Duration) []Message {
+	return slices.DeleteFunc(slices.Clone(t.Messages), func(m Message) bool { return m.At < from || m.At > to })
+}
+
+// claimed returns the warnings and critical problems of both polls and messages, from this time on.
+func (t Trial) claimed(from time.Duration) []Problem {
+	all := t.problems(from, end)
+	for _, m := range t.messages(from, end) {
+		all = append(all, m.Incident.Problems...)
+	}
+
+	return slices.DeleteFunc(all, Problem.isNotice)
+}
+
+func (p Problem) isNotice() bool { return p.Level == "notice" }
+
+func (p Problem) isCritical() bool { return p.Level == "critical" }

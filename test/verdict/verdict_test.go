@@ -5,11 +5,10 @@ import (
 	"flag"
 	"fmt"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/lab/leftover"
 	"github.com/drover-lvs/drover/test/binary"
@@ -19,15 +18,20 @@ import (
 )
 
 var (
-	firstSeed = flag.Uint64("seed", 1, "the first seed")
-	trials    = flag.Int("trials", 1, "how many seeds to run")
-	harmful   = flag.Int("harmful", 0, "run further seeds until clients have failed in this many trials")
-	seedList  = flag.String("seeds", "", "run these seeds, separated by commas, in place of -seed and -trials")
-	onlyBlock = flag.String("block", "", "skip the seeds that don't draw this block; \"reported\" takes the reported blocks in turn, and no others")
-	atOnce    = flag.Int("labs", 30, "how many labs run at once")
-	check     = flag.String("client-check", "never", "which services have a client_check: always, never, or odd for those of odd seeds")
-	shrink    = flag.Bool("shrink", true, "after a miss with two changes, run each alone")
-	showAll   = flag.Bool("all", false, "print every trial, not only the misses")
+	firstSeed   = flag.Uint64("seed", 1, "the first seed")
+	trials      = flag.Int("trials", 1, "how many seeds to run, without -healthy and -failing")
+	wantHealthy = flag.Int("healthy", 0, "run seeds until this many trials were healthy")
+	wantFailing = flag.Int("failing", 0, "run seeds until clients have failed in this many trials")
+	seedList    = flag.String("seeds", "", "run these seeds, separated by commas, in place of -seed and -trials")
+	onlyBlock   = flag.String("block", "", "skip the seeds that don't draw this block; \"reported\" takes the reported blocks in turn, and no others")
+	onlySpeaks  = flag.String("protocol", "", "skip the seeds of other protocols: http, https, websocket, mariadb or dns")
+	onlyHabit   = flag.String("habit", "", "skip the seeds that don't draw this habit")
+	atOnce      = flag.Int("labs", 30, "how many labs run at once")
+	check       = flag.String("client-check", "never", "which services have a client_check: always, never, or odd for those of odd seeds")
+	longHistory = flag.Duration("history", 11*time.Minute, "how long clients come before the change, in a long scenario")
+	incidents   = flag.Bool("incidents", true, "write \"alerts incidents\"; without it the web hook gets every event")
+	shrink      = flag.Bool("shrink", true, "after a miss with two changes, run each alone, unless the scenario is long")
+	showAll     = flag.Bool("all", false, "print every trial, not only the misses")
 )
 
 var program string // drover
@@ -36,22 +40,35 @@ var program string // drover
 func begin(t *testing.T) {
 	t.Helper()
 	need.Root(t)
+	need.Programs(t, "nft", "mariadbd", "mariadb-install-db")
+
 	run := must.Get(leftover.Begin())
 	t.Cleanup(func() { must.NoError(t, run.End()) })
+
 	program = filepath.Join(run.Folder(), "drover")
 	must.NoError(t, binary.Install(program))
+	dataFolder = sync.OnceValues(func() (string, error) { return makeDataFolder(run.Folder()) })
 }
 
 // TestSoakVerdict runs the seeds that the flags name, and checks each row's share.
 func TestSoakVerdict(t *testing.T) {
 	tier.Slow(t)
+	must.NoError(t, checkFlags())
 
 	begin(t)
-	scenarios := chosen(t, *firstSeed, *trials)
-	report := judge(t, scenarios)
-	for round := 0; round < 3 && report.count(Failing) < *harmful; round++ {
-		scenarios = chosen(t, scenarios[len(scenarios)-1].Seed+1, 3*(*harmful-report.count(Failing))+5)
-		report = append(report, judge(t, scenarios)...)
+	seeds := &source{next: *firstSeed}
+
+	var report Report
+	switch {
+	case *seedList != "":
+		report = judge(t, listedScenarios())
+	case *wantHealthy == 0 && *wantFailing == 0:
+		report = judge(t, seeds.take(*trials))
+	}
+
+	for range maxRounds {
+		more := seeds.takeFor(*wantHealthy-report.healthy(), *wantFailing-report.count(Failing))
+		report = append(report, judge(t, more)...)
 	}
 
 	fmt.Print(report)
@@ -59,8 +76,8 @@ func TestSoakVerdict(t *testing.T) {
 		t.Error(shortfall)
 	}
 
-	if failing := report.count(Failing); failing < *harmful {
-		t.Errorf("clients failed in %d of %d trials, want %d", failing, len(report), *harmful)
+	if report.healthy() < *wantHealthy || report.count(Failing) < *wantFailing {
+		t.Errorf("%d trials were healthy and %d failing, want %d and %d", report.healthy(), report.count(Failing), *wantHealthy, *wantFailing)
 	}
 }
 
@@ -69,18 +86,23 @@ var known = map[uint64]struct {
 	truth   Truth
 	changes string
 }{
-	5:  {Served, "nat v4 [noise on client: SYNs from forged addresses, 200/s]"},
-	6:  {Served, "dr v6 [noise on client: SYNs to all ports, 156/s]"},
-	8:  {Served, "fnat v6 [neighbour on rs1,rs2: ip neighbour replace 2001:db8:3::1 lladdr 02:00:00:00:03:0b nud permanent dev eth0]"},
-	15: {Failing, "nat v6 [application on rs1,rs2: stops listening]"},
+	17: {Served, "websocket fnat v6 [long polls, 1/s, time 29s] []"},
+	46: {Served, "https fnat v6 [batch, 5/s, time 10s preconnects, 2/s, time 5s, from the change on] " +
+		"[noise on client: SYNs from forged addresses, 200/s]"},
+	70:   {Served, "dns nat v6 [junk, 2/s, count 1] []"},
+	913:  {Failing, "https nat v6 [] [plain-port on director: port 80 for [rs1]]"},
+	1374: {Failing, "mariadb nat v6 [] [application on rs1,rs2,rs3: stops listening]"},
 }
 
-// TestKnownSeeds fails if an edit of the blocks changes the scenarios of TestSlowVerdict.
+// TestKnownSeeds fails if an edit of the blocks changes the scenarios of TestSlowVerdict, or makes one long.
 func TestKnownSeeds(t *testing.T) {
 	for seed, want := range known {
 		s := Draw(seed, false)
-		if got := fmt.Sprint(s.Site.Mode, " ", s.Site.Family, " ", s.Changes); got != want.changes {
+		if got := fmt.Sprint(s.Site.Protocol, " ", s.Site.Mode, " ", s.Site.Family, " ", s.Site.Habits, " ", s.Changes); got != want.changes {
 			t.Errorf("seed %d draws %s, want %s", seed, got, want.changes)
+		}
+		if s.Long {
+			t.Errorf("seed %d is long", seed)
 		}
 	}
 }
@@ -102,46 +124,6 @@ func TestSlowVerdict(t *testing.T) {
 	}
 }
 
-// chosen returns the scenarios of -seeds, or else n from the seed first on.
-func chosen(t *testing.T, first uint64, n int) (all []Scenario) {
-	t.Helper()
-
-	if !slices.Contains([]string{"always", "never", "odd"}, *check) {
-		t.Fatalf("-client-check=%s: expected always, never or odd", *check)
-	}
-	if *onlyBlock != "" && *onlyBlock != allReported && !hasBlock(slices.Concat(blocks, reported), *onlyBlock) {
-		t.Fatalf("-block=%s: no such block", *onlyBlock)
-	}
-
-	draw := func(seed uint64) Scenario { return Draw(seed, *check == "always" || *check == "odd" && seed%2 == 1) }
-	if *seedList != "" {
-		for seed := range strings.SplitSeq(*seedList, ",") {
-			all = append(all, draw(must.Get(strconv.ParseUint(seed, 10, 64))))
-		}
-		return all
-	}
-
-	for seed := first; len(all) < n; seed++ {
-		if s := draw(seed); selects(*onlyBlock, s, len(all)) {
-			all = append(all, s)
-		}
-	}
-
-	return all
-}
-
-// allReported is the value of -block for all reported blocks.
-const allReported = "reported"
-
-// selects reports whether this value of -block accepts s as its scenario number i.
-func selects(name string, s Scenario, i int) bool {
-	if name != allReported {
-		return name == "" || s.draws(name)
-	}
-	return s.draws(reported[i%len(reported)].name) &&
-		!slices.ContainsFunc(s.Changes, func(c Change) bool { return !hasBlock(reported, c.Block) })
-}
-
 // judge plays the scenarios side by side, and prints each miss.
 func judge(t *testing.T, scenarios []Scenario) (report Report) {
 	t.Helper()
@@ -152,7 +134,7 @@ func judge(t *testing.T, scenarios []Scenario) (report Report) {
 	)
 
 	slots := make(chan struct{}, *atOnce)
-	for _, s := range scenarios {
+	for _, s := range longFirst(scenarios) {
 		slots <- struct{}{}
 		group.Go(func() {
 			defer func() { <-slots }()
@@ -204,7 +186,7 @@ func describe(t *testing.T, trial Trial) string {
 	switch {
 	case len(trial.Missed()) == 0 && !*showAll:
 		return ""
-	case len(trial.Missed()) == 0 || len(trial.Changes) == 1 || !*shrink:
+	case len(trial.Missed()) == 0 || len(trial.Changes) == 1 || trial.Long || !*shrink:
 		return text
 	}
 
