@@ -118,7 +118,8 @@ func (b *database) become(a Application) error {
 	case Hangs:
 		return syscall.Kill(b.process.PID, syscall.SIGSTOP)
 	case RefusesHosts:
-		return b.administer(append(b.siteAccounts(login, password), "DROP USER "+login, "FLUSH HOSTS")...)
+		// Until the flush, the server greets any host, and only then refuses the login.
+		return b.administer(append(b.siteAccounts(login, password), "DROP USER "+login, "FLUSH PRIVILEGES")...)
 	case IsFull:
 		return b.fill()
 	}
