@@ -90,8 +90,8 @@ var known = map[uint64]struct {
 	46: {Served, "https fnat v6 [batch, 5/s, time 10s preconnects, 2/s, time 5s, from the change on] " +
 		"[noise on client: SYNs from forged addresses, 200/s]"},
 	70:   {Served, "dns nat v6 [junk, 2/s, count 1] []"},
-	913:  {Failing, "https nat v6 [] [plain-port on director: port 80 for [rs1]]"},
 	1374: {Failing, "mariadb nat v6 [] [application on rs1,rs2,rs3: stops listening]"},
+	8886: {Failing, "https nat v4 [] [plain-port on director: port 80 for [rs2]]"},
 }
 
 // TestKnownSeeds fails if an edit of the blocks changes the scenarios of TestSlowVerdict, or makes one long.
