@@ -27,7 +27,7 @@ func (r *rig) startPools(d dice, h Habit) {
 func (r *rig) runPool(d dice, h Habit, from netip.Addr) {
 	pool := make([]*session, h.Count)
 	for i := range pool {
-		pool[i], _ = r.open(from, soon()) // its first use tries again
+		pool[i] = r.prepare(from)
 	}
 
 	for {
@@ -41,6 +41,18 @@ func (r *rig) runPool(d dice, h Habit, from netip.Addr) {
 			return
 		}
 	}
+}
+
+// prepare opens a session for a pool. If that fails it returns nil, and the first use tries again.
+func (r *rig) prepare(from netip.Addr) (s *session) {
+	if r.firstRequestDeadline().IsZero() {
+		s, _ = r.open(from, soon())
+		return s
+	}
+
+	// These servers close a connection that has never asked, and its first use would fail.
+	s, _ = r.reuse(nil, from, smallQuestion)
+	return s
 }
 
 // reuse asks a question in a session, which it opens if s is nil. It returns the session if that is still of use.
