@@ -107,11 +107,12 @@ var directorSlices = []slice{
 	{name: "verdict-fixed", tier: rotating, timeout: 30 * time.Minute, needs: labs, paths: "internal/doctor/ internal/daemon/problem/", commands: run(
 		slow + "./test/verdict",
 	)},
-	{name: "verdict-plain", tier: soakOnly, timeout: 45 * time.Minute, needs: labs, commands: run(
-		"go test -run=^TestSoak ./test/verdict -seed=$SEED -trials=250 -harmful=100 -client-check=never",
+	// Together these two run 250 healthy and 250 failing trials. The first has more labs, because most of them only wait.
+	{name: "verdict-plain", tier: soakOnly, timeout: 3 * time.Hour, needs: labs, commands: run(
+		"go test -run=^TestSoak ./test/verdict -seed=$SEED -healthy=125 -failing=125 -client-check=never -labs=40",
 	)},
-	{name: "verdict-checked", tier: soakOnly, timeout: 90 * time.Minute, needs: labs, commands: run(
-		"go test -run=^TestSoak ./test/verdict -seed=$SEED+1000 -trials=250 -harmful=100 -client-check=always",
+	{name: "verdict-checked", tier: soakOnly, timeout: 3 * time.Hour, needs: labs, commands: run(
+		"go test -run=^TestSoak ./test/verdict -seed=$SEED+10000 -healthy=125 -failing=125 -client-check=always",
 	)},
 }
 
