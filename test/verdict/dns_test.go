@@ -1,11 +1,13 @@
 package verdict
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/miekg/dns"
@@ -30,7 +32,10 @@ func (c dnsDialog) ask(q question) (err error) {
 	var reply *dns.Msg
 	for range dnsTries {
 		reply, err = c.try(query)
-		if !os.IsTimeout(err) {
+
+		// The first large query through a tunnel only teaches the kernel the path's MTU.
+		isLost := os.IsTimeout(err) || errors.Is(err, syscall.EMSGSIZE)
+		if !isLost {
 			break
 		}
 	}
