@@ -50,9 +50,7 @@ func TestLessTrafficBesideAFailingCheck(t *testing.T) {
 		v := newVisitors(t, dr())
 		v.come(5, 20*time.Second, each(anywhere(isAnswered)))
 
-		failing := status.ServerStatus{
-			Address: v.Services[0].Destinations[1].Addr, Forwarding: "Route", Alive: true, Checks: []status.CheckStatus{{Failures: 1}},
-		}
+		failing := status.ServerStatus{Address: v.Services[0].Destinations[1].Addr, Forwarding: "Route"}
 		v.Pools = []status.VirtualStatus{{Service: []string{"tcp/" + vip.String()}, Servers: []status.ServerStatus{failing}}}
 
 		if v.come(0, 15*time.Second, nil); wordsOf(v.latest) != "warning traffic_stopped" {

@@ -74,6 +74,8 @@ var claims = map[string]claim{
 	},
 	"server_answers_arp":  {server: facts{AnswersARP, SecondVIP}},
 	"port_not_translated": {director: facts{Port}},
+	"director_is_gateway": {server: facts{Route}, director: facts{Method}},
+	"server_full":         {server: facts{BadApplication}},
 	"nat_gateway":         {server: facts{Route}, director: facts{Method}},
 	"tunnel_no_end":       {server: facts{NoVIP}, director: facts{Method}},
 	"tunnel_silent": {
