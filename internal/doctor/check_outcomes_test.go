@@ -121,6 +121,7 @@ func TestSampledOutcomes(t *testing.T) {
 		{"one stranger", always(isClosed), always(isClosed), 6, idle, "notice clients_closed " + allThree},
 		{"one stranger among clients", always(isServed), func(n int) (exchange, byte) { return []exchange{isServed, givesUp}[n%2], byte(10 + n%2) }, 6, idle, ""},
 		{"a known client sends junk", always(isServed), always(leavesAfter(time.Second, sides(request(0, fin, opening("junk")), unseen))), 6, idle, ""},
+		{"or too little to tell", always(isServed), always(leavesAfter(time.Second, sides(lvs.Side{SYNs: 1, ACK: true, FIN: true, Bytes: 4}, unseen))), 6, idle, ""},
 		{"MySQL turns all away", always(isGreeted), always(sides(mute, answer("", opening(mysqlError)))), 6, idle, "critical clients_turned_away " + allThree},
 		{"one server speaks no TLS", always(pageOverTLS), every(3, sides(request(0, opening(hello)), answer("400"))), 6, idle, "critical clients_turned_away 192.0.2.12 192.0.2.12"},
 		{"one server has a wrong certificate", always(pageOverTLS), every(3, refusesCertificate), 6, idle, "critical tls_handshakes_fail 192.0.2.12 192.0.2.12"},

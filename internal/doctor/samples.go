@@ -145,6 +145,9 @@ func (f *Facts) noteProgress(s *server, v sample, known clientHistory) clientHis
 	if v.outcome == served || v.outcome == lossy {
 		known.served = v.Began
 	}
+	if v.outcome == served && v.Protocol == lvs.UDP { // it has no handshake
+		known.connected = v.Began
+	}
 
 	return known
 }
@@ -154,7 +157,7 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 	client := &v.FromClient
 	counts := true
 	v.regular = !known.served.IsZero()
-	if isJunk := h.speaks != 0 && client.Opening != "" && h.speaks&languageOf(v.Sample) == 0; isJunk {
+	if v.isJunk(h) {
 		v.outcome = undecided
 	}
 	if v.outcome == rejected && s.service.Flags&lvs.ProxyProtocol == 0 { // some requests are simply bad
@@ -207,6 +210,15 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 	}
 
 	return v
+}
+
+// isJunk reports whether the client has begun with something that the service's clients don't speak. A longer
+// request without an opening has lost its first segment.
+func (v sample) isJunk(h traits) bool {
+	const shortestRequest = 12
+	client := &v.FromClient
+	hasBegun := client.Opening != "" || client.Bytes > 0 && client.Bytes < shortestRequest
+	return hasBegun && h.speaks != 0 && h.speaks&languageOf(v.Sample) == 0
 }
 
 // expectsAnswer reports whether the client waits for data. A connection that has asked nothing,
