@@ -118,6 +118,10 @@ func (s *server) singleOut(own, all []sample, usual uint32, now time.Time) {
 		return
 	}
 
+	if size := usualAnswer(own); size > 0 { // its certificate may be shorter than the others'
+		usual = min(usual, size)
+	}
+
 	isSuspect := func(v sample) bool {
 		return v.hasSuspicion() && (v.suspicion != silent || v.FromClient.Acked+leastAnswer < usual)
 	}
@@ -125,12 +129,14 @@ func (s *server) singleOut(own, all []sample, usual uint32, now time.Time) {
 	// A younger sample may yet fall silent.
 	from, to := own[first].Began, now.Add(-answerTime)
 	mine := shareOf(own, from, to, isSuspect)
-	theirs := shareOf(all, from, to, sample.hasSuspicion).without(shareOf(own, from, to, sample.hasSuspicion))
+	theirs := shareOf(all, from, to, isSuspect).without(mine)
+	doubts := shareOf(all, from, to, sample.hasSuspicion).without(shareOf(own, from, to, sample.hasSuspicion))
+	silenceIsUsual := 2*doubts.suspects > doubts.all
 
 	chance := mine.chanceBeside(theirs)
 	unlikely := chance < seldom || stoodOut && chance < often
 	oneClientsHabit := clientsAmong(own, isSuspect) < leastFailures && !s.spreadsClients()
-	s.standsOut = unlikely && mine.isFarAbove(theirs) && !oneClientsHabit
+	s.standsOut = unlikely && mine.isFarAbove(theirs) && !oneClientsHabit && !silenceIsUsual
 
 	for i := range own {
 		if v := &own[i]; s.standsOut && isSuspect(*v) {

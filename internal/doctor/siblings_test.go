@@ -61,6 +61,19 @@ func TestServerBesideItsSiblings(t *testing.T) {
 	}
 }
 
+// TestHangBesideKeptConnections: a client that falls silent after a whole answer does not excuse one that got none.
+func TestHangBesideKeptConnections(t *testing.T) {
+	for percent, want := range map[int]string{33: "warning clients_stalled 192.0.2.12", 90: "ok"} {
+		synctest.Test(t, func(t *testing.T) {
+			v := newVisitors(t, dr())
+			v.come(5, 30*time.Second, v.sometimes(percent, each(atSecond(hangsBehindTLS, keptAlive)), each(atSecond(hangsBehindTLS, pageOverTLS))))
+			if got := wordsOf(v.latest); got != want {
+				t.Errorf("with %d%% kept alive: got %q, want %q", percent, got, want)
+			}
+		})
+	}
+}
+
 func TestEvidenceNamesTheStage(t *testing.T) {
 	for want, e := range map[string]exchange{
 		"in the TLS handshake":                            sides(overTLS(0, 0), unseen),
