@@ -162,7 +162,7 @@ func (s *Scenario) drawFaults(d dice) {
 	}
 
 	// A fault in front of the director may show only as less traffic, which means something only after a long history.
-	s.Long = !s.Site.Checked && slices.ContainsFunc(s.faults(), Change.isOutside)
+	s.Long = slices.ContainsFunc(s.faults(), Change.isOutside)
 }
 
 // faults returns the changes that are not meant to be harmless.

@@ -104,7 +104,7 @@ func TestLongScenarios(t *testing.T) {
 			continue
 		}
 
-		want := !s.Site.Checked && slices.ContainsFunc(s.faults(), func(c Change) bool {
+		want := slices.ContainsFunc(s.faults(), func(c Change) bool {
 			return c.Machines[0] == "router" || c.Machines[0] == "client"
 		})
 		if s.Long != want {
