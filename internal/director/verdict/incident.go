@@ -13,6 +13,7 @@ import (
 // How long an incident must last, in all, before people are told.
 const (
 	criticalWait = 10 * time.Second
+	fitfulWait   = 20 * time.Second // from its first critical problem, if that comes and goes
 	warningWait  = 30 * time.Second
 	plannedWait  = 15 * time.Minute // after which planned work has overrun
 )
@@ -32,6 +33,7 @@ type incident struct {
 
 	// How long it has lasted.
 	critical, unplanned, overall time.Duration
+	sinceCritical                time.Duration // at any level, from its first critical problem
 
 	told     status.Level   // empty until the first message
 	toldAt   time.Time      // of the first message
@@ -98,6 +100,7 @@ func (in *incident) takes(f *finding) bool {
 func (in *incident) absorb(other *incident) {
 	maps.Copy(in.findings, other.findings)
 	in.critical = max(in.critical, other.critical)
+	in.sinceCritical = max(in.sinceCritical, other.sinceCritical)
 	in.unplanned = max(in.unplanned, other.unplanned)
 	in.overall = max(in.overall, other.overall)
 	in.returned = in.returned || other.returned
@@ -133,9 +136,12 @@ func (in *incident) age(now time.Time, passed time.Duration) status.Level {
 		in.critical += passed
 		in.criticalAt = now
 	}
+	if in.critical > 0 {
+		in.sinceCritical += passed
+	}
 
 	switch {
-	case critical && in.critical >= criticalWait:
+	case critical && (in.critical >= criticalWait || in.sinceCritical >= fitfulWait):
 		return status.Critical
 	case critical: // it is about to be
 	case unplanned && in.unplanned >= warningWait, overrun:
@@ -148,7 +154,11 @@ func (in *incident) age(now time.Time, passed time.Duration) status.Level {
 // forget drops the findings that left the verdict long before the incident's latest ones. If only warnings
 // have been left for as long, the next critical problem is news again.
 func (in *incident) forget() {
-	if in.told == status.Critical && in.seenAt.Sub(in.criticalAt) >= in.quietTime() {
+	onlyWarnings := in.seenAt.Sub(in.criticalAt) >= in.quietTime()
+	if onlyWarnings {
+		in.sinceCritical = 0
+	}
+	if onlyWarnings && in.told == status.Critical {
 		in.told = status.Warning
 		in.critical = 0
 	}

@@ -132,6 +132,14 @@ func TestIncidents(t *testing.T) {
 			[]period{{300, allDown}, rest},
 			[]string{"10 OPENED critical service_down", "359 RESOLVED critical service_down"},
 		},
+		"a critical one comes and goes": {
+			[]period{{2, allDown}, {8, oneDown}, {2, allDown}, {8, oneDown}, {2, allDown}, {30, oneDown}},
+			[]string{"20 OPENED critical service_down"},
+		},
+		"two critical blips, far apart": {
+			[]period{{2, allDown}, {100, oneDown}, {2, allDown}, {30, oneDown}},
+			[]string{"30 OPENED warning server_down"},
+		},
 		"it gets worse, better and worse": {
 			[]period{{300, oneDown}, {100, allDown}, {30, oneDown}, {100, allDown}, rest},
 			[]string{"30 OPENED warning server_down", "309 WORSE critical service_down", "589 RESOLVED critical service_down"},
