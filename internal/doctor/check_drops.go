@@ -41,11 +41,20 @@ type drops struct {
 	repeated    map[netip.AddrPort]bool      // the ports that came again, as only a real client's do
 }
 
-// checkDrops finds the services whose clients the data path itself drops.
+// A dropKey names one counter's drops of one service.
+type dropKey struct{ service, counter string }
+
+func (s *server) dropKey(counter string) dropKey {
+	return dropKey{s.service.ServiceKey.String(), counter}
+}
+
+// checkDrops finds the services whose clients the data path itself drops. It notes them in f.dropping for the next poll.
 func checkDrops(f *Facts) (problems []status.Problem) {
-	for _, d := range f.groupDrops() {
-		over := f.passedSince(d.server, d.last.At) >= leastFailures && f.At.Sub(d.last.At) > 2*handshakeTime
-		if len(d.repeated) < leastFailures || d.last.At.Sub(d.first.At) < leastSpan || over {
+	groups := f.groupDrops()
+	f.dropping = map[dropKey]bool{}
+
+	for _, d := range groups {
+		if len(d.repeated) < leastFailures || d.last.At.Sub(d.first.At) < leastSpan || f.areOver(d) {
 			continue
 		}
 
@@ -61,10 +70,26 @@ func checkDrops(f *Facts) (problems []status.Problem) {
 
 		if code := f.dropProblem(d, values); code != "" {
 			problems = append(problems, f.describe(code, values))
+			f.dropping[d.server.dropKey(d.last.Counter)] = true
 		}
 	}
 
 	return problems
+}
+
+// areOver reports whether more connections have passed since the last drop than did between two drops.
+func (f *Facts) areOver(d *drops) bool {
+	since := f.passedSince(d.server, d.last.At)
+	between := f.passedSince(d.server, d.first.At) - since
+	return since >= leastFailures+4*between/len(d.repeated) && f.At.Sub(d.last.At) > 2*handshakeTime
+}
+
+// isCurrent reports whether a drop still counts. Those of a finding count for longer, or it would come and go with few clients.
+func (f *Facts) isCurrent(s *server, i *Incident) bool {
+	if f.dropping[s.dropKey(i.Counter)] {
+		return f.At.Sub(i.At) < findingMemory
+	}
+	return f.At.Sub(i.At) < recently
 }
 
 // dropProblem returns the code for drops that concern enough clients, or "". A rule is meant to deny new clients.
@@ -102,17 +127,12 @@ func (f *Facts) dropProblem(d *drops, values status.Values) status.Code {
 
 // groupDrops sorts the recent incidents by service and counter, in the order of their first packets.
 func (f *Facts) groupDrops() (groups []*drops) {
-	type key struct {
-		siblings *[]*server
-		counter  string
-	}
-
 	type end struct {
 		protocol lvs.Protocol
 		addr     netip.AddrPort
 	}
 
-	byKey := map[key]*drops{}
+	byKey := map[dropKey]*drops{}
 	byEnd := map[end]*server{}
 	for _, s := range f.servers {
 		if s.service != nil && !f.vips[s.vip.Addr()].standby {
@@ -129,7 +149,7 @@ func (f *Facts) groupDrops() (groups []*drops) {
 			client = i.To
 		}
 
-		if s == nil || dropCodes[i.Counter] == "" || f.At.Sub(i.At) >= recently {
+		if s == nil || dropCodes[i.Counter] == "" || !f.isCurrent(s, &i) {
 			continue
 		}
 
@@ -143,10 +163,10 @@ func (f *Facts) groupDrops() (groups []*drops) {
 			continue
 		}
 
-		d := byKey[key{s.siblings, i.Counter}]
+		d := byKey[s.dropKey(i.Counter)]
 		if d == nil {
 			d = &drops{server: s, first: i, began: map[netip.AddrPort]time.Time{}, repeated: map[netip.AddrPort]bool{}}
-			byKey[key{s.siblings, i.Counter}] = d
+			byKey[s.dropKey(i.Counter)] = d
 			groups = append(groups, d)
 		}
 

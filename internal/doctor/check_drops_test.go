@@ -92,6 +92,29 @@ func TestDrops(t *testing.T) {
 	}
 }
 
+func TestDropsOfFewClientsDontFlap(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		w := s.watch()
+		refuses := dropping("unreachable", 10, false, 0)
+
+		run(t, w, s, sampling(3, always(isServed)), 3*time.Second, false)
+		run(t, w, s, refuses, 8*time.Second, false)
+
+		for range 5 {
+			run(t, w, s, idle, 12*time.Second, false)
+			run(t, w, s, refuses, time.Second, false)
+			if got := outline(t, w); got != "critical no_server_accepts director1" {
+				t.Fatalf("got %q while clients are refused", got)
+			}
+		}
+
+		if _, last := run(t, w, s, sampling(3, always(isServed)), 4*time.Second, false); last != nil {
+			t.Errorf("got %q after the drops have ended", last)
+		}
+	})
+}
+
 func TestEmptyPoolIsNotBlamedOnTheScheduler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := dr()

@@ -111,6 +111,7 @@ type Facts struct {
 	known     map[clientKey]clientHistory // the clients that any sample shows
 	open      map[[2]netip.AddrPort]bool  // by client and VIP: the sampled connections that were not seen to close
 	arrivals  map[string]*arrivals        // by service; only a Watch has them
+	dropping  map[dropKey]bool            // the drops that are findings; likewise
 	routers   map[netip.Addr]*delivery    // by VIP
 	// owners has the other machines that answer ARP or NDP for a VIP. A VIP that was not probed is missing.
 	owners   map[netip.Addr][]probe.MAC

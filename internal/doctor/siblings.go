@@ -134,9 +134,9 @@ func (s *server) singleOut(own, all []sample, usual uint32, now time.Time) {
 	silenceIsUsual := 2*doubts.suspects > doubts.all
 
 	chance := mine.chanceBeside(theirs)
-	unlikely := chance < seldom || stoodOut && chance < often
 	oneClientsHabit := clientsAmong(own, isSuspect) < leastFailures && !s.spreadsClients()
-	s.standsOut = unlikely && mine.isFarAbove(theirs) && !oneClientsHabit && !silenceIsUsual
+	begins := chance < seldom && mine.isFarAbove(theirs) && !oneClientsHabit && !silenceIsUsual
+	s.standsOut = begins || stoodOut && chance < often
 
 	for i := range own {
 		if v := &own[i]; s.standsOut && isSuspect(*v) {

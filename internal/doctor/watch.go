@@ -55,6 +55,7 @@ type Watch struct {
 	setUps    map[placement]setUp
 	arrivals  map[string]*arrivals
 	routers   map[netip.Addr]*delivery
+	dropping  map[dropKey]bool
 	packets   uint64                  // of all services, and the dropped packets
 	packetAt  time.Time               // when that number last changed
 	since     map[[2]string]time.Time // when each current problem was first seen
@@ -147,6 +148,7 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 	r := Result{Blind: errors.Join(lookErr, sampleErr, probeErr, rulesErr)}
 	r.Bases, r.Clients = w.clients.update(f, w.source)
 	r.Problems = w.lasting(f.At, append(slices.DeleteFunc(f.judge(checkWeights), SourceNAT(f)), f.incomplete(r.Blind)...))
+	w.dropping = f.dropping
 	w.setUps = f.setUps(w.setUps)
 	r.Problems = append(r.Problems, f.afterChanges(w.setUps, r.Problems)...)
 
@@ -250,6 +252,7 @@ func (w *Watch) recallTraffic(f *Facts, noProbes bool) {
 
 	f.arrivals = f.countArrivals(w.arrivals)
 	f.routers = f.deliveries(w.routers)
+	f.dropping = w.dropping
 	w.arrivals = f.arrivals
 	w.routers = f.routers
 }
