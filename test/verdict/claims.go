@@ -50,7 +50,7 @@ type facts = []Fact
 
 // symptoms are the codes that report what was seen, and claim no cause.
 var symptoms = []string{
-	"server_down", "service_down", "service_empty", "quorum_lost", "mass_failure", "check_fails", "handshakes_stuck",
+	"server_down", "server_unsteady", "service_down", "service_empty", "quorum_lost", "mass_failure", "check_fails", "handshakes_stuck",
 	"verdict_incomplete", "agent_silent", "director_silent",
 }
 

@@ -43,8 +43,8 @@ func (t Trial) String() string {
 		share(beginning, 0), share(0, window), window, share(window, end), strings.TrimPrefix(fmt.Sprint(failures), "map"))
 	b.WriteString(t.verdicts())
 
-	if t.turnsGreen() {
-		b.WriteString("  verdict: ok again after a problem\n")
+	if at, green := t.turnsGreen(); green {
+		fmt.Fprintf(&b, "  verdict: %v ok again after a problem\n", at.Round(time.Second))
 	}
 
 	for _, m := range t.messages(beginning, end) {

@@ -82,7 +82,8 @@ func (t Trial) markFailing(marks map[Row]bool) {
 	if noticed && t.lasts() {
 		sent := len(t.messages(0, end))
 		allowed := messagesPerFault * max(1, len(t.faults()))
-		marks[oneIncident] = sent >= 1 && sent <= allowed && !t.turnsGreen()
+		_, green := t.turnsGreen()
+		marks[oneIncident] = sent >= 1 && sent <= allowed && !green
 	}
 
 	switch {
@@ -121,8 +122,8 @@ func (t Trial) needsCheck(c Change) bool {
 	return everywhere || unseen
 }
 
-// turnsGreen reports whether, after the change, a poll that is ok follows one that is not.
-func (t Trial) turnsGreen() bool {
+// turnsGreen reports whether and when, after the change, a poll that is ok follows one that is not.
+func (t Trial) turnsGreen() (time.Duration, bool) {
 	alarmed := false
 	for _, p := range t.Polls {
 		if p.At < 0 || p.At > end {
@@ -131,13 +132,13 @@ func (t Trial) turnsGreen() bool {
 
 		ok := len(p.Problems) == 0
 		if ok && alarmed {
-			return true
+			return p.At, true
 		}
 
 		alarmed = !ok
 	}
 
-	return false
+	return 0, false
 }
 
 // isListed reports whether a change is of the kind that docs/guide/doctor.md says the verdict may

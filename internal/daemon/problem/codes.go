@@ -33,6 +33,7 @@ const (
 	ServerDrained  status.Code = "server_drained"
 	ServerLeaving  status.Code = "server_leaving"
 	ServerFull     status.Code = "server_full"
+	ServerUnsteady status.Code = "server_unsteady"
 	ServerNeeded   status.Code = "server_needed"
 	SyncOff        status.Code = "sync_off"
 	SyncAlone      status.Code = "sync_alone"

@@ -44,6 +44,11 @@ var serverDown = []Kind{
 		Text{`$server answers "Too many connections"`, "MYSQL_CHECK still passes, so it stays in its pool", "read SHOW PROCESSLIST there, or raise max_connections"},
 		Text{`$server 返回 "Too many connections"`, "MYSQL_CHECK 仍算通过，所以它还在服务器池中", "请在该服务器上查看 SHOW PROCESSLIST，或调大 max_connections"},
 	},
+	{
+		ServerUnsteady, status.Warning, AnyDirector,
+		Text{"$server has only just begun to answer again", "its checks had timed out", "if it keeps leaving its pool, look at its load"},
+		Text{"$server 刚刚恢复响应", "此前它的健康检查超时", "如果它反复被移出服务器池，请查看它的负载"},
+	},
 }
 
 var lostRedundancy = []Kind{

@@ -72,6 +72,7 @@ type CheckStatus struct {
 	SharedBy int            `json:"shared_by"` // how many real servers share this check
 	// LastFull is when a MYSQL_CHECK last passed although the server said "Too many connections".
 	LastFull time.Time `json:"last_full,omitzero"`
+	Hung     bool      `json:"hung,omitempty"` // it is up, and had timed out before it came up
 }
 
 // fullShownFor is how long a server counts as full after a check has found it so. A server at its limit has room at
@@ -83,6 +84,17 @@ func (s *ServerStatus) Full(now time.Time) bool {
 	return s.Alive && slices.ContainsFunc(s.Checks, func(c CheckStatus) bool {
 		atLastRun := !c.LastFull.IsZero() && c.LastFull.Equal(c.At)
 		return atLastRun || now.Sub(c.LastFull) < fullShownFor
+	})
+}
+
+// unsteadyFor is how long a server that hung must pass its checks to count as sound. An overloaded server catches up
+// while it is out of its pool, and hangs again soon after it has returned.
+const unsteadyFor = 15 * time.Second
+
+// Unsteady reports whether the server has only just returned after its checks had timed out.
+func (s *ServerStatus) Unsteady(now time.Time) bool {
+	return s.Alive && slices.ContainsFunc(s.Checks, func(c CheckStatus) bool {
+		return c.Hung && now.Sub(c.Since) < unsteadyFor
 	})
 }
 
@@ -102,6 +114,7 @@ func NewCheckStatus(c *checker.Check, s checker.State, sharedBy int) CheckStatus
 		Weight:   s.Weight,
 		SharedBy: sharedBy,
 		LastFull: s.LastFull,
+		Hung:     s.Hung,
 		Keyword:  c.Keyword(),
 	}
 }

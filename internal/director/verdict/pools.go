@@ -130,6 +130,9 @@ func (j *judge) server(v *status.VirtualStatus, rs *status.ServerStatus) {
 	if rs.Full(j.At) && !disabled {
 		j.add(problem.ServerFull, unknown, j.names.values(v, rs))
 	}
+	if rs.Unsteady(j.At) && !disabled && j.Clients == status.ClientsSeen {
+		j.add(problem.ServerUnsteady, rs.Since, j.names.values(v, rs))
+	}
 
 	switch m := j.names[rs.Address.Addr()]; {
 	case disabled: // it may well be down during its maintenance

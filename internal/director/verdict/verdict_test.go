@@ -71,6 +71,11 @@ func (s site) ran(i int, ended time.Time, exit int) {
 	s.Machines[i].Jobs = []status.JobRun{{Name: "tidy", Ended: ended, Status: exit}}
 }
 
+func (s site) hungUntil(ago time.Duration, clients status.Clients) {
+	s.Clients = clients
+	s.web.Servers[0].Checks = []status.CheckStatus{{Up: true, Hung: true, Since: now.Add(-ago)}}
+}
+
 func (s site) fault(i int, code status.Code, values status.Values) {
 	s.Machines[i].Faults = append(s.Machines[i].Faults, status.Fault{Code: code, Values: values, Since: lately})
 }
@@ -102,6 +107,9 @@ var cases = []struct {
 	{"a full database that is seldom checked", func(s site) { s.checked(lately, lately) }, "warning server_full", ""},
 	{"a database that was full", func(s site) { s.checked(lately, now) }, "ok", ""},
 	{"a database that was never checked", func(s site) { s.checked(time.Time{}, time.Time{}) }, "ok", ""},
+	{"just back from a hang", func(s site) { s.hungUntil(14*time.Second, status.ClientsSeen) }, "warning server_unsteady", ""},
+	{"long back from a hang", func(s site) { s.hungUntil(15*time.Second, status.ClientsSeen) }, "ok", ""},
+	{"back from a hang without clients", func(s site) { s.hungUntil(time.Second, "") }, "ok", ""},
 	{"LRO", func(s site) { s.Hooks.LRO = []string{"eth0"} }, "warning lro_on", ""},
 	{"ha_suspend", func(s site) { s.down(0); s.down(1); s.web.Suspended = true }, "ok", ""},
 	{"no quorum", func(s site) { s.web.Needed = 2; s.down(0) }, "warning server_down quorum_lost", ""},

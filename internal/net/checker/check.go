@@ -243,6 +243,7 @@ type Result struct {
 	SetsWeight bool
 	Note       string // a warning about a response that passed
 	Full       bool   // the check has passed, but the database has no room for another client
+	TimedOut   bool   // it has failed because no answer came
 	Final      bool   // the server has the wrong Role: no retry is needed
 	// Holds is true if new connections to a database's primary should wait, although its check may still be up: a
 	// switchover has asked for that, or the probe has failed.
@@ -259,6 +260,7 @@ type State struct {
 	Since    time.Time // when Up last changed; zero if it never did
 	Note     string    // the latest Note that was not empty
 	LastFull time.Time // of the latest Result with Full
+	Hung     bool      // it is up, and the last probe before it came up had timed out
 }
 
 // A Report announces a change of state, or a failure or warning that should be logged.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"net/netip"
+	"os"
 	"sync"
 	"time"
 
@@ -263,6 +264,7 @@ func runProbe(ctx context.Context, a prober) Result {
 	}
 	if err != nil {
 		r.Reason = reason(err)
+		r.TimedOut = errors.Is(err, os.ErrDeadlineExceeded)
 		_, r.Final = errors.AsType[wrongRole](err)
 	}
 

@@ -40,6 +40,7 @@ func step(s State, r Result, t *Timing) (next State, report Report, retry bool) 
 
 	if next.Up != s.Up {
 		next.Since = r.At
+		next.Hung = next.Up && s.Last.TimedOut
 	}
 
 	report.State = next

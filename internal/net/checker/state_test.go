@@ -223,3 +223,25 @@ func TestNote(t *testing.T) {
 		t.Errorf("told %d times, want once; the note is %q", reported, state.Note)
 	}
 }
+
+func TestHung(t *testing.T) {
+	passed, refused, timedOut := Result{OK: true}, Result{}, Result{TimedOut: true}
+	for name, row := range map[string]struct {
+		results []Result
+		want    bool
+	}{
+		"back after a timeout": {[]Result{passed, timedOut, timedOut, passed, passed}, true},
+		"back after a reboot":  {[]Result{passed, timedOut, refused, passed}, false},
+		"one lost probe":       {[]Result{passed, timedOut, passed}, false},
+		"still down":           {[]Result{passed, timedOut, timedOut, timedOut}, false},
+	} {
+		var s State
+		for _, r := range row.results {
+			s, _, _ = step(s, r, &Timing{Retry: 1})
+		}
+
+		if s.Hung != row.want {
+			t.Errorf("%s: got %v", name, s.Hung)
+		}
+	}
+}
