@@ -7,7 +7,6 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/drover-lvs/drover/internal/daemon"
-	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/director/api"
 	"github.com/drover-lvs/drover/internal/director/machines"
@@ -102,7 +101,7 @@ func runDoctor(ctx context.Context, d *daemon.Director, others *machines.Part, v
 	}
 
 	r := examine.NewReport()
-	err = examine.Director(ctx, r, examine.Options{Snapshot: problem.WithoutScheduledWork(snapshot), Config: c})
+	err = examine.Director(ctx, r, examine.Options{Snapshot: snapshot, Config: c})
 	group.Wait()
 	if err != nil {
 		return nil, err

@@ -93,7 +93,7 @@ func examineDirector(ctx context.Context, f *doctorFlags) (*examine.Report, erro
 		defer cancel()
 
 		if snapshot, err := client.Status(soon); err == nil {
-			o.Snapshot = problem.WithoutScheduledWork(snapshot)
+			o.Snapshot = snapshot
 		} else if !errors.Is(err, api.ErrNotRunning) {
 			unreachable = err
 		}

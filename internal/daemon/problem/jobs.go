@@ -1,10 +1,6 @@
 package problem
 
-import (
-	"slices"
-
-	"github.com/drover-lvs/drover/internal/daemon/status"
-)
+import "github.com/drover-lvs/drover/internal/daemon/status"
 
 // JobFailed is the code of a cron job whose last run has failed.
 const JobFailed status.Code = "job_failed"
@@ -13,16 +9,6 @@ const JobFailed status.Code = "job_failed"
 // client, and outlasts its repair until the next run.
 func OfScheduledWork(code status.Code) bool {
 	return code == JobFailed || code == status.BackupNotCopied
-}
-
-// WithoutScheduledWork returns a copy of s whose verdict lacks the problems of scheduled work. The doctor gets that copy:
-// each "drover deploy apply" ends by asking the doctor, so the very run that repairs a job would otherwise fail.
-func WithoutScheduledWork(s *status.Snapshot) *status.Snapshot {
-	scheduled := func(p status.Problem) bool { return OfScheduledWork(p.Code) }
-
-	without := *s
-	without.Verdict.Problems = slices.DeleteFunc(slices.Clone(s.Verdict.Problems), scheduled)
-	return &without
 }
 
 var scheduledWork = []Kind{{

@@ -115,6 +115,11 @@ func (s *source) useSnapshot(r *Report, snapshot *status.Snapshot) {
 			continue
 		}
 
+		// Each "drover deploy apply" ends by asking the doctor, so the very run that repairs a job would fail.
+		if problem.OfScheduledWork(p.Code) {
+			continue
+		}
+
 		if p.Code == problem.TwoMasters && p.Values["setting"] != "" && p.Director == "" {
 			since := p.Since
 			p = r.describe(problem.SettingDiffers, p.Values)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/config/parts"
+	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/doctor"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -180,6 +181,18 @@ func TestVerdictGivesOneFindingForEachCause(t *testing.T) {
 	r.Finish()
 	if codes(r.Findings, "service") != want || r.Level != status.Critical {
 		t.Errorf("got %s %q, want %q", r.Level, codes(r.Findings, "service"), want)
+	}
+}
+
+func TestScheduledWorkIsNoFinding(t *testing.T) {
+	var s status.Snapshot
+	s.Verdict.Problems = []status.Problem{{Code: problem.JobFailed}, {Code: problem.ServerDown}, {Code: status.BackupNotCopied}}
+
+	r := NewReport()
+	(&source{}).useSnapshot(r, &s)
+
+	if len(r.Findings) != 1 || r.Findings[0].Code != problem.ServerDown {
+		t.Errorf("got %v, want only %s", r.Findings, problem.ServerDown)
 	}
 }
 
