@@ -49,9 +49,9 @@ type finding struct {
 	seenAt   time.Time
 }
 
-// subjectsOf returns what a problem is about: its kind, and the machines, services, VIPs and VRRP instances that it names.
+// subjectsOf returns what a problem is about: the machines, services, VIPs and VRRP instances that it names.
 func subjectsOf(p *status.Problem, machines names) []string {
-	subjects := []string{string(p.Code), p.What, p.Cause, p.Director, p.Values["machine"], p.Values["instance"], p.Values["service"]}
+	subjects := []string{p.What, p.Cause, p.Director, p.Values["machine"], p.Values["instance"], p.Values["service"]}
 	for _, name := range []string{"address", "server", "servers", "service", "vip"} {
 		for _, word := range hostNames(p.Values[name]) {
 			if address, err := netip.ParseAddr(word); err == nil {
@@ -83,12 +83,14 @@ func (f *finding) isFormOf(old *finding) bool {
 	return old.seenAt.Before(f.seenAt) && (sameServer || sameFault)
 }
 
-// takes reports whether a new finding belongs to the incident.
+// takes reports whether a new finding belongs to the incident. Problems of one kind that begin together have one
+// cause, such as a switch. One that begins after the first message needs more in common, because no message would name it.
 func (in *incident) takes(f *finding) bool {
 	gathers := in.told == "" || f.seenAt.Sub(in.toldAt) < gatherTime
 	causesMessage := f.Level.IsWorseThan(in.told)
 	for _, old := range in.findings {
-		if f.isFormOf(old) || (gathers || causesMessage) && f.isRelatedTo(old) {
+		beginsTogether := in.told == "" && f.Code == old.Code
+		if f.isFormOf(old) || beginsTogether || (gathers || causesMessage) && f.isRelatedTo(old) {
 			return true
 		}
 	}

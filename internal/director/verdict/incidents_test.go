@@ -173,6 +173,10 @@ func TestIncidents(t *testing.T) {
 			[]period{{200, diskFull}, {100, both(diskFull, oneDown)}, {100, diskFull}},
 			[]string{"30 OPENED warning disk_full", "229 OPENED warning server_down", "359 RESOLVED warning server_down"},
 		},
+		"a second outage of the same kind": {
+			[]period{{15, allDown}, {35, healthy}, {100, manyServicesDown}},
+			[]string{"10 OPENED critical service_down", "59 OPENED critical service_down", "74 RESOLVED critical service_down"},
+		},
 		"a silent agent resolves nothing": {
 			[]period{{200, diskFull}, {200, agentStops}},
 			[]string{"30 OPENED warning disk_full", "229 OPENED warning agent_silent"},
