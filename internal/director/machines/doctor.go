@@ -3,6 +3,7 @@ package machines
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"sync"
@@ -35,7 +36,12 @@ func (p *Part) SendByHand(ctx context.Context, c *config.Config, visit *checker.
 	all := p.newSites()
 	defer all.close()
 
-	for _, plan := range plansByHand(c, visit) {
+	plans := plansByHand(c, visit)
+	if visit != nil { // the verdict has the results of all configured checks
+		results = tooMany(plans[min(len(plans), mostByHand):])
+	}
+
+	for _, plan := range plans[:min(len(plans), mostByHand)] {
 		group.Go(func() {
 			check := plan.newCheck()
 			site, err := all.of(ctx, &plan)
@@ -68,6 +74,17 @@ func (p *Part) SendByHand(ctx context.Context, c *config.Config, visit *checker.
 	return results
 }
 
+// tooMany returns the results of the services beyond mostByHand.
+func tooMany(plans []checkPlan) (results []status.ClientCheck) {
+	for _, plan := range plans {
+		result := plan.newCheck().Status()
+		result.Unsent = fmt.Sprintf("at most %d services get one: put this VIP in the URL", mostByHand)
+		results = append(results, result)
+	}
+
+	return results
+}
+
 // sendByRouter sends a request from the director that has the VIP. It has no other way out and back in.
 func sendByRouter(ctx context.Context, q request.Request) request.Result {
 	if !q.ByRouter {
@@ -94,7 +111,7 @@ func plansByHand(c *config.Config, visit *checker.Visit) (plans []checkPlan) {
 		for _, check := range clientChecksOf(c, nil) {
 			plans = append(plans, check.checkPlan)
 		}
-		return plans[:min(len(plans), mostByHand)]
+		return plans
 	}
 
 	vip, _ := netip.ParseAddr(visit.Host()) // a name matches every VIP
@@ -113,7 +130,7 @@ func plansByHand(c *config.Config, visit *checker.Visit) (plans []checkPlan) {
 		}
 	}
 
-	return plans[:min(len(plans), mostByHand)]
+	return plans
 }
 
 // Name returns the name of a real server's machine, or its address.

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -189,6 +191,19 @@ func TestSendByHand(t *testing.T) {
 	}
 	if r := sendByRouter(t.Context(), request.Request{}); r.Reason != "no other director or agent answers" {
 		t.Errorf("without a router: got %+v", r)
+	}
+}
+
+func TestSendByHandNamesTheServicesThatItLeavesOut(t *testing.T) {
+	c := checkedConfig(t, "http://a/")
+	p := forwarding(c, new(atomic.Int32))
+	c.VirtualServers = slices.Repeat(c.VirtualServers[:1], mostByHand+1)
+
+	results := p.SendByHand(t.Context(), c, &checker.Visit{URL: "http://b/", Timeout: time.Second})
+	isLeftOut := func(r status.ClientCheck) bool { return strings.Contains(r.Unsent, "put this VIP in the URL") }
+
+	if len(results) != mostByHand+1 || len(slices.DeleteFunc(results, isLeftOut)) != mostByHand {
+		t.Errorf("got %+v", results)
 	}
 }
 
