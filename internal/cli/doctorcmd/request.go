@@ -71,4 +71,6 @@ func (d *doctorPage) suggestions(list []examine.Suggestion) {
 	if more := len(list) - mostOfAKind; more > 0 {
 		d.more(more)
 	}
+
+	d.text(ui.Plain, d.say(`They are untested. "drover doctor --request URL" tries one.`, `这些配置未经测试，可用 "drover doctor --request URL" 先试一下。`))
 }

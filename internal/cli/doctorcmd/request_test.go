@@ -3,12 +3,14 @@ package doctorcmd
 import (
 	"bytes"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/cli/ui"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/doctor/examine"
 )
 
 func TestDoctorShowsPassedRequests(t *testing.T) {
@@ -31,5 +33,18 @@ func TestDoctorShowsPassedRequests(t *testing.T) {
 		if got := strings.Join(strings.Fields(out.String()), " "); got != row.want {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
 		}
+	}
+}
+
+func TestDoctorShowsSuggestions(t *testing.T) {
+	one := examine.Suggestion{VirtualServer: "web", File: "/etc/keepalived/keepalived.conf", Line: 7, Lines: []string{"client_check tls://a"}}
+
+	var out bytes.Buffer
+	page := &doctorPage{p: &ui.Printer{Out: &out}}
+	page.suggestions(slices.Repeat([]examine.Suggestion{one}, mostOfAKind+2))
+
+	const entry = "  - to web (keepalived.conf:7)\n      client_check tls://a\n"
+	if got := out.String(); strings.Count(got, entry) != mostOfAKind || !strings.Contains(got, "and 2 more") || !strings.Contains(got, "untested") {
+		t.Errorf("got\n%s", got)
 	}
 }

@@ -3,9 +3,11 @@ package examine
 import (
 	"cmp"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/lvs"
@@ -65,12 +67,12 @@ func suggestCheck(v *config.VirtualServer) []string {
 		for i := range server.Checks {
 			// A check of another port, such as a database's status page, says nothing of the service's protocol.
 			if check := &server.Checks[i]; check.Addr.Port() == server.Destination.Addr.Port() {
-				drafts = append(drafts, draftOf(check))
+				drafts = append(drafts, draftOf(check).withTimeout(check.Timing.Timeout))
 			}
 		}
 	}
 
-	for _, d := range append(drafts, draft{scheme: schemeOfPort[service.Addr.Port()]}) {
+	for _, d := range append(drafts, draftOfPort(service.Addr.Port())) {
 		visit := &checker.Visit{URL: d.url(service.Addr), Timeout: checker.VisitTimeout}
 		if visit.Compile() == nil && config.Speaks(visit, service.Protocol) {
 			return d.lines(visit.URL)
@@ -86,6 +88,28 @@ type draft struct {
 	host    string         // empty for the VIP
 	path    string
 	options []string
+}
+
+// anyAnswer is for a page that is a guess. A healthy site may redirect it, or not have it.
+const anyAnswer = "status_code 200-499"
+
+// usualTimeout is keepalived's default for connect_timeout.
+const usualTimeout = 5 * time.Second
+
+// withTimeout gives the servers as much time as their health check does, if somebody has raised that.
+func (d draft) withTimeout(timeout time.Duration) draft {
+	if timeout > usualTimeout {
+		d.options = append(d.options, fmt.Sprint("connect_timeout ", min(timeout, checker.LongestVisitTimeout).Seconds()))
+	}
+	return d
+}
+
+func draftOfPort(port uint16) draft {
+	d := draft{scheme: schemeOfPort[port]}
+	if d.scheme.IsHTTP() {
+		d.options = []string{anyAnswer}
+	}
+	return d
 }
 
 func draftOf(c *checker.Check) draft {
@@ -112,12 +136,16 @@ func draftOf(c *checker.Check) draft {
 func draftOfPage(c *checker.Check) draft {
 	page := &c.HTTP.URLs[0]
 	d := draft{scheme: checker.SchemeHTTP, host: cmp.Or(page.VirtualHost, c.HTTP.VirtualHost)}
+	if host, _, err := net.SplitHostPort(d.host); err == nil && !strings.Contains(host, ":") {
+		d.host = host
+	}
 	if c.Kind == checker.KindSSL {
 		d.scheme = checker.SchemeHTTPS
 	}
 
 	// A query may hold a secret, and the other signs mean something to keepalived.conf.
 	if !strings.HasPrefix(page.Path, "/") || strings.ContainsAny(page.Path, `?#!${}"\`) {
+		d.options = []string{anyAnswer}
 		return d
 	}
 
