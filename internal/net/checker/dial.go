@@ -11,6 +11,7 @@ import (
 	"os"
 	"syscall"
 	"time"
+	"unicode"
 
 	"golang.org/x/sys/unix"
 
@@ -133,7 +134,16 @@ func reason(err error) string {
 	}
 
 	text := []rune(charset.Readable(err.Error()))
-	return string(text[:min(len(text), 200)])
+	text = text[:min(len(text), 200)]
+
+	// It may quote the server, which must not steer the terminal of whoever reads the log.
+	for i, c := range text {
+		if unicode.In(c, unicode.Cc, unicode.Bidi_Control) {
+			text[i] = ' '
+		}
+	}
+
+	return string(text)
 }
 
 // short formats a duration rounded to milliseconds, such as "5s" or "1.5s".
@@ -147,7 +157,7 @@ func (c *Check) secure(ctx context.Context, conn net.Conn, t *TLS, name string) 
 	secured := tls.Client(conn, t.config(name))
 	if err := secured.HandshakeContext(ctx); err != nil {
 		if errors.Is(err, context.DeadlineExceeded) {
-			return nil, fmt.Errorf("TLS handshake: no answer in %s", short(c.Timing.Timeout))
+			return nil, fmt.Errorf("TLS handshake: %w", noAnswerError(c.Timing.Timeout))
 		}
 
 		if explained := c.explain(err); explained != err {

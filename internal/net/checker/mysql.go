@@ -48,7 +48,8 @@ func greetMySQL(ctx context.Context, c *Check) error {
 		return c.explain(err)
 	}
 
-	if finishHandshake(stream, r) == MySQLTooManyConnections {
+	// The greeting has arrived, so the check passes whatever follows.
+	if refusal, _ := finishHandshake(stream, r); refusal == MySQLTooManyConnections {
 		return errFull
 	}
 
@@ -89,24 +90,25 @@ func errorNumber(packet []byte) int {
 // greeting as a handshake error, and block the host after max_connect_errors of them (100). A refused login doesn't
 // count. They treat an unknown user like a known one, so they may ask for any authentication plugin.
 //
-// It returns the number of the error with which the server has refused the login, or 0.
-func finishHandshake(stream io.Writer, r *bufio.Reader) (refusal int) {
-	if writeLogin(stream) != nil {
-		return 0 // the greeting has arrived, so the check has passed
+// It returns the number of the error with which the server has refused the login, or 0. It fails if the server leaves
+// the login unanswered.
+func finishHandshake(stream io.Writer, r *bufio.Reader) (refusal int, err error) {
+	if err := writeLogin(stream); err != nil {
+		return 0, err
 	}
 
 	for range 4 { // no authentication plugin has more steps
 		number, answer, err := readMySQL(r)
 		if err != nil {
-			return 0
+			return 0, err
 		}
 
 		switch answer[0] {
 		case mysqlError: // refused, as expected
-			return errorNumber(answer)
+			return errorNumber(answer), nil
 		case mysqlOK: // the account exists, or the server accepts any user
 			_ = writeMySQL(stream, 0, []byte{mysqlQuit})
-			return 0
+			return 0, nil
 		case mysqlSwitch:
 			plugin, _, _ := strings.Cut(string(answer[1:]), "\x00")
 			err = writeMySQL(stream, number+1, dummyCredentials[plugin])
@@ -115,11 +117,11 @@ func finishHandshake(stream io.Writer, r *bufio.Reader) (refusal int) {
 		}
 
 		if err != nil {
-			return 0
+			return 0, err
 		}
 	}
 
-	return 0
+	return 0, nil
 }
 
 // writeLogin logs in as mysqlProbeUser, without a password. It needs nothing from the greeting.

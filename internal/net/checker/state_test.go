@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -243,5 +244,11 @@ func TestHung(t *testing.T) {
 		if s.Hung != row.want {
 			t.Errorf("%s: got %v", name, s.Hung)
 		}
+	}
+}
+
+func TestReasonHasNoControlCharacters(t *testing.T) {
+	if got := reason(errors.New("421 \x1b[2J\r\n忙\u202e!")); got != "421  [2J  忙 !" {
+		t.Errorf("got %q", got)
 	}
 }

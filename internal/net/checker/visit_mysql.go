@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"slices"
 	"time"
 )
 
@@ -14,10 +15,14 @@ const (
 	MySQLHostNotAllowed     = 1130 // no account is for the client's address
 )
 
+// mysqlOutages are the errors with which a server refuses every login: it is full, is out of memory, is a node of Galera
+// that is not ready, shuts down, or can't start a thread. Other errors concern only the visit's user.
+var mysqlOutages = []int{MySQLTooManyConnections, 1041, 1047, 1053, 1135}
+
 // leastMySQLTimeout keeps a visit from giving up while a healthy server's greeting is on its way.
 const leastMySQLTimeout = time.Second
 
-// visitMySQL passes if the server greets, and has room for the connection.
+// visitMySQL passes if the server greets, and accepts or refuses a login as a working server does.
 //
 // The server blocks an address after 100 handshakes that broke off. Only a successful login resets that count, and a
 // sender may be a web server that needs the database. So every way out of this function avoids a broken handshake.
@@ -36,11 +41,12 @@ func (v *Visit) visitMySQL(wire *visitConn) Progress {
 	// A busy server gets all the time that is left, where other steps get one timeout.
 	wire.deadline = began.Add(v.Limit())
 
-	if finishHandshake(wire, r) == MySQLTooManyConnections {
-		return Progress{Stage: WrongStatus, Status: MySQLTooManyConnections}
+	refusal, err := finishHandshake(wire, r)
+	if slices.Contains(mysqlOutages, refusal) {
+		return Progress{Stage: WrongStatus, Status: refusal}
 	}
 
-	return Progress{Stage: Passed}
+	return judge(err)
 }
 
 // abandonMySQL prepares to close a connection that has got no greeting.

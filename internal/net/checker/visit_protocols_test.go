@@ -62,28 +62,39 @@ func TestVisitsOverTCP(t *testing.T) {
 			silent(c)
 		}
 	})
+	leavesAtQuit := serveTCP(t, func(c net.Conn) {
+		commands := limitReader(c)
+		for _, reply := range []string{"220 hello\r\n", "250 hi\r\n"} {
+			_, _ = io.WriteString(c, reply)
+			_, _ = readLine(commands)
+		}
+	})
 	says := func(text string) net.Listener { return serveLines(t, text) }
 	hangsUp := serveTCP(t, func(net.Conn) {})
 	const web, greeting = "HTTP/1.0 400 Bad Request\r\n\r\n", "\x01\x00\x00\x00\x0a"
+	onlyGreets := serveTCP(t, func(c net.Conn) { _, _ = io.WriteString(c, greeting) })
 
 	for name, row := range map[string]struct {
 		Visit
 		server net.Listener
 		want   Progress
 	}{
-		"DNS":              {Visit{URL: "dns://example.com", Type: "MX"}, dns, Progress{Stage: Passed}},
-		"DNS refuses":      {Visit{URL: "dns://example.com"}, dns, Progress{Stage: WrongStatus, Status: 5}},
-		"SMTP":             {Visit{URL: "smtp://a", HELO: "lvs.example"}, mail, Progress{Stage: Passed}},
-		"SMTP hangs up":    {Visit{URL: "smtp://a", HELO: "other"}, mail, Progress{Stage: Closed}},
-		"SMTP is busy":     {Visit{URL: "smtp://a"}, says("421 later\r\n"), Progress{Stage: WrongStatus, Status: 421}},
-		"not SMTP":         {Visit{URL: "smtp://a"}, says(web), Progress{Stage: Garbled}},
-		"access is denied": {Visit{URL: "mysql://a"}, says(greeting + "\x03\x00\x00\x02\xff\x15\x04"), Progress{Stage: Passed}},
-		"MySQL is full":    {Visit{URL: "mysql://a"}, says(greeting + "\x03\x00\x00\x02\xff\x10\x04"), Progress{Stage: WrongStatus, Status: 1040}},
-		"a foreign host":   {Visit{URL: "mysql://a"}, says("\x03\x00\x00\x00\xff\x6a\x04"), Progress{Stage: WrongStatus, Status: 1130}},
-		"a bare error":     {Visit{URL: "mysql://a"}, says("\x02\x00\x00\x00\xff\x6a"), Progress{Stage: WrongStatus}},
-		"not MySQL":        {Visit{URL: "mysql://a"}, says(web), Progress{Stage: Garbled}},
-		"not TLS":          {Visit{URL: "tls://a"}, says(web), Progress{Stage: Garbled, InTLSHandshake: true}},
-		"TLS hangs up":     {Visit{URL: "https://a"}, hangsUp, Progress{Stage: Closed, InTLSHandshake: true}},
+		"DNS":               {Visit{URL: "dns://example.com", Type: "MX"}, dns, Progress{Stage: Passed}},
+		"DNS refuses":       {Visit{URL: "dns://example.com"}, dns, Progress{Stage: WrongStatus, Status: 5}},
+		"SMTP":              {Visit{URL: "smtp://a", HELO: "lvs.example"}, mail, Progress{Stage: Passed}},
+		"SMTP hangs up":     {Visit{URL: "smtp://a", HELO: "other"}, mail, Progress{Stage: Closed}},
+		"SMTP ignores QUIT": {Visit{URL: "smtp://a"}, leavesAtQuit, Progress{Stage: Passed}},
+		"SMTP is busy":      {Visit{URL: "smtp://a"}, says("421 later\r\n"), Progress{Stage: WrongStatus, Status: 421}},
+		"not SMTP":          {Visit{URL: "smtp://a"}, says(web), Progress{Stage: Garbled}},
+		"access is denied":  {Visit{URL: "mysql://a"}, says(greeting + "\x03\x00\x00\x02\xff\x15\x04"), Progress{Stage: Passed}},
+		"MySQL is full":     {Visit{URL: "mysql://a"}, says(greeting + "\x03\x00\x00\x02\xff\x10\x04"), Progress{Stage: WrongStatus, Status: 1040}},
+		"MySQL shuts down":  {Visit{URL: "mysql://a"}, says(greeting + "\x03\x00\x00\x02\xff\x1d\x04"), Progress{Stage: WrongStatus, Status: 1053}},
+		"MySQL only greets": {Visit{URL: "mysql://a"}, onlyGreets, Progress{Stage: Closed}},
+		"a foreign host":    {Visit{URL: "mysql://a"}, says("\x03\x00\x00\x00\xff\x6a\x04"), Progress{Stage: WrongStatus, Status: 1130}},
+		"a bare error":      {Visit{URL: "mysql://a"}, says("\x02\x00\x00\x00\xff\x6a"), Progress{Stage: WrongStatus}},
+		"not MySQL":         {Visit{URL: "mysql://a"}, says(web), Progress{Stage: Garbled}},
+		"not TLS":           {Visit{URL: "tls://a"}, says(web), Progress{Stage: Garbled, InTLSHandshake: true}},
+		"TLS hangs up":      {Visit{URL: "https://a"}, hangsUp, Progress{Stage: Closed, InTLSHandshake: true}},
 	} {
 		if got := visitTCP(t, row.Visit, row.server); got != row.want {
 			t.Errorf("%s: got %+v, want %+v", name, got, row.want)
@@ -125,6 +136,27 @@ func TestVisitVerifiesCertificates(t *testing.T) {
 
 		if got := visitTCP(t, row.Visit, row.server); got != want {
 			t.Errorf("%s: got %+v, want %+v", name, got, want)
+		}
+	}
+}
+
+func TestHandshakeNeedsNoClientCertificate(t *testing.T) {
+	t.Parallel()
+
+	certificate, key := selfsigned.PEM(&x509.Certificate{DNSNames: []string{"shop.example"}, NotAfter: time.Now().Add(time.Hour)})
+	for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
+		config := &tls.Config{
+			Certificates: []tls.Certificate{must.Get(tls.X509KeyPair(certificate, key))},
+			ClientAuth:   tls.RequireAnyClientCert,
+			MaxVersion:   version,
+		}
+		server := serveTCP(t, func(c net.Conn) { silent(tls.Server(c, config)) })
+
+		for url, passes := range map[string]bool{"tls://shop.example": true, "tls://other.example": false, "https://shop.example": false} {
+			got := visitTCP(t, Visit{URL: url, Verify: true, CA: string(certificate)}, server)
+			if (got.Stage == Passed) != passes {
+				t.Errorf("%s by %s: got %+v", url, tls.VersionName(version), got)
+			}
 		}
 	}
 }

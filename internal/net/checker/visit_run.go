@@ -3,7 +3,6 @@ package checker
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"net"
 	"os"
@@ -33,18 +32,29 @@ func (v *Visit) Run(ctx context.Context, conn net.Conn) Progress {
 func (v *Visit) converse(wire *visitConn) Progress {
 	switch v.Scheme() {
 	case SchemeHTTPS:
-		return v.visitTLS(wire, func(secured *tls.Conn) Progress { return v.fetch(secured) })
+		return v.visitHTTPS(wire)
 	case SchemeTLS:
-		return v.visitTLS(wire, hangUp)
+		return v.visitTLS(wire)
 	case SchemeMySQL:
 		return v.visitMySQL(wire)
 	case SchemeSMTP:
-		return judge((&SMTP{HELO: v.HELO}).greet(wire))
+		return v.visitSMTP(wire)
 	case SchemeDNS:
 		return judge(v.question().query(dnsStream{wire}))
 	default:
 		return v.fetch(wire)
 	}
+}
+
+// visitSMTP passes if the server accepts HELO. Some servers hang up at QUIT without a word.
+func (v *Visit) visitSMTP(wire *visitConn) Progress {
+	session := newSMTPSession(wire)
+	if err := session.greet((&SMTP{HELO: v.HELO}).Name()); err != nil {
+		return judge(err)
+	}
+
+	_ = session.quit()
+	return Progress{Stage: Passed}
 }
 
 // question returns the query of a URL such as dns://example.com.

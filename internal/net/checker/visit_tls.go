@@ -5,7 +5,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"net"
+	"os"
 
 	"github.com/drover-lvs/drover/internal/text/input"
 )
@@ -50,8 +50,7 @@ func (v *Visit) compileCA() error {
 	return nil
 }
 
-// secure returns a client of TLS that has not yet begun its handshake.
-func (v *Visit) secure(conn net.Conn) *tls.Conn {
+func (v *Visit) tlsConfig() *tls.Config {
 	config := (*TLS)(nil).config(v.Host())
 	config.InsecureSkipVerify = !v.Verify
 
@@ -60,28 +59,44 @@ func (v *Visit) secure(conn net.Conn) *tls.Conn {
 		config.RootCAs.AppendCertsFromPEM([]byte(v.CA))
 	}
 
-	return tls.Client(conn, config)
+	return config
 }
 
-// visitTLS makes the handshake, and then runs the dialog.
-func (v *Visit) visitTLS(wire *visitConn, dialog func(*tls.Conn) Progress) Progress {
-	secured := v.secure(wire)
+func (v *Visit) visitHTTPS(wire *visitConn) Progress {
+	secured := tls.Client(wire, v.tlsConfig())
+	if err := secured.Handshake(); err != nil {
+		return failedHandshake(err)
+	}
+	return v.fetch(secured)
+}
+
+// visitTLS passes if the handshake succeeds, or gets as far as it can without a client's certificate. A server asks
+// for that after it has shown its own.
+func (v *Visit) visitTLS(wire *visitConn) Progress {
+	wasAsked := false
+	config := v.tlsConfig()
+	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		wasAsked = true
+		return &tls.Certificate{}, nil
+	}
+
+	secured := tls.Client(wire, config)
 	err := secured.Handshake()
 
+	lacksCertificate := wasAsked && !errors.Is(err, os.ErrDeadlineExceeded)
+	if err != nil && !lacksCertificate {
+		return failedHandshake(err)
+	}
+
+	_ = secured.CloseWrite() // without this alert, servers log an error
+	return Progress{Stage: Passed}
+}
+
+func failedHandshake(err error) Progress {
 	if refused, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return Progress{Stage: BadCertificate, InTLSHandshake: true, Flaw: flawOf(refused.Err)}
 	}
-	if err != nil {
-		return Progress{InTLSHandshake: true}
-	}
-
-	return dialog(secured)
-}
-
-// hangUp ends a session of TLS that has sent nothing, in a way that servers don't log as an error.
-func hangUp(secured *tls.Conn) Progress {
-	_ = secured.CloseWrite() // the handshake has passed, whatever happens to this alert
-	return Progress{Stage: Passed}
+	return Progress{InTLSHandshake: true}
 }
 
 func flawOf(err error) Flaw {
