@@ -7,7 +7,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
+	"os"
 	"strings"
+	"time"
 )
 
 // Values of MySQL's connection phase (dev.mysql.com, "Connection Phase Packets").
@@ -44,7 +47,11 @@ func greetMySQL(ctx context.Context, c *Check) error {
 	defer release()
 
 	r := limitReader(stream)
-	if err := readGreeting(r); err != nil {
+	err = readGreeting(r)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		abandonMySQL(conn, c.Timing.Timeout)
+	}
+	if err != nil {
 		return c.explain(err)
 	}
 
@@ -122,6 +129,19 @@ func finishHandshake(stream io.Writer, r *bufio.Reader) (refusal int, err error)
 	}
 
 	return 0, nil
+}
+
+// abandonMySQL prepares to close a connection that has got no greeting.
+func abandonMySQL(conn net.Conn, timeout time.Duration) {
+	// If the greeting was lost, the server waits for a login.
+	_ = conn.SetDeadline(time.Now().Add(timeout))
+	_ = writeLogin(conn)
+
+	// If the server hangs, it will accept the connection later. After a reset it can't look up our address, so it
+	// blames nobody.
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		_ = tcp.SetLinger(0)
+	}
 }
 
 // writeLogin logs in as mysqlProbeUser, without a password. It needs nothing from the greeting.

@@ -219,6 +219,15 @@ func TestVisitsDoNotBlock(t *testing.T) {
 		return strings.Contains(string(must.Get(os.ReadFile(fmt.Sprintf("/proc/%d/status", process.Pid)))), "(stopped)")
 	})
 	visits("the server hangs", leastMySQLTimeout, plain, Progress{Stage: Stalled})
+
+	healthCheck := &Check{
+		Kind: KindDialog, Dialog: &Dialog{Protocol: "mysql"}, Timing: Timing{Timeout: leastMySQLTimeout},
+		Endpoint: Endpoint{Addr: server.addr, Bind: netip.MustParseAddrPort("127.0.0.9:0")},
+	}
+	if r := runProbe(t.Context(), newProber(healthCheck)); !r.TimedOut {
+		t.Errorf("a health check of the server that hangs: %+v", r)
+	}
+
 	must.NoError(t, process.Signal(unix.SIGCONT))
 
 	visits("it has recovered", time.Minute, plain, Progress{Stage: Passed})

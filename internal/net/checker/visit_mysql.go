@@ -2,7 +2,6 @@ package checker
 
 import (
 	"errors"
-	"net"
 	"os"
 	"slices"
 	"time"
@@ -47,17 +46,4 @@ func (v *Visit) visitMySQL(wire *visitConn) Progress {
 	}
 
 	return judge(err)
-}
-
-// abandonMySQL prepares to close a connection that has got no greeting.
-func abandonMySQL(conn net.Conn, timeout time.Duration) {
-	// If the greeting was lost, the server waits for a login.
-	_ = conn.SetDeadline(time.Now().Add(timeout))
-	_ = writeLogin(conn)
-
-	// If the server hangs, it will accept the connection later. After a reset it can't look up our address, so it
-	// blames nobody.
-	if tcp, ok := conn.(*net.TCPConn); ok {
-		_ = tcp.SetLinger(0)
-	}
 }
