@@ -46,6 +46,7 @@ type finding struct {
 	status.Problem
 	subjects []string
 	planned  bool
+	untold   bool // it is only related to the problems of the incident's last message
 	seenAt   time.Time
 }
 
@@ -96,6 +97,46 @@ func (in *incident) takes(f *finding) bool {
 	}
 
 	return false
+}
+
+// isNews reports whether no message has covered a new finding of the incident.
+func (in *incident) isNews(f *finding) bool {
+	for _, old := range in.findings {
+		if !old.untold && f.isFormOf(old) {
+			return false
+		}
+	}
+
+	return in.told != ""
+}
+
+// takeUntold removes and returns the findings that no message has covered, once all others have stayed away. They
+// have proved to have a cause of their own.
+func (in *incident) takeUntold(now time.Time) map[problemKey]*finding {
+	untold := map[problemKey]*finding{}
+	toldSeenAt := in.toldAt
+	for key, f := range in.findings {
+		if !f.untold {
+			toldSeenAt = later(toldSeenAt, f.seenAt)
+		} else if f.seenAt.Equal(now) {
+			untold[key] = f
+		}
+	}
+
+	if len(untold) == 0 || now.Sub(toldSeenAt) < gatherTime {
+		return nil
+	}
+
+	maps.DeleteFunc(in.findings, func(_ problemKey, f *finding) bool { return f.untold })
+	in.seenAt = toldSeenAt
+	return untold
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }
 
 // absorb adds the findings of another incident, about which nobody was told.

@@ -30,6 +30,10 @@ func (in *incident) tell(level status.Level, over bool, now time.Time) status.Ev
 		in.toldAt = now
 	}
 
+	for _, f := range in.findings {
+		f.untold = false
+	}
+
 	in.returned = in.returned || in.lead.Level == status.Critical
 	in.told = level
 	in.lead = problems[0]

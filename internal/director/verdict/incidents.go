@@ -38,6 +38,10 @@ func (all *incidents) update(s *status.Snapshot, problems []status.Problem, depl
 	all.sort(s, problems, deploying)
 
 	for _, in := range slices.Clone(all.open) {
+		all.splitOff(in, s.At)
+	}
+
+	for _, in := range slices.Clone(all.open) {
 		events = append(events, all.advance(s, in, passed)...)
 	}
 
@@ -61,6 +65,7 @@ func (all *incidents) sort(s *status.Snapshot, problems []status.Problem, deploy
 		key.director = "" // a failover moves a problem to the other director
 		f := &finding{Problem: *p, subjects: subjectsOf(p, machines), planned: work.explains(p, problems), seenAt: s.At}
 		if in := all.holderOf(key); in != nil {
+			f.untold = in.findings[key].untold
 			in.findings[key] = f
 		} else if fresh[key] == nil {
 			fresh[key] = f
@@ -101,20 +106,40 @@ func (all *incidents) place(key problemKey, f *finding) {
 	})
 
 	if home == nil {
-		all.count++
-		home = &incident{
-			id:       fmt.Sprintf("%d-%d", f.seenAt.Unix(), all.count),
-			since:    f.seenAt,
-			findings: map[problemKey]*finding{},
-		}
-		all.open = append(all.open, home)
+		home = all.begin(f.seenAt)
 	}
 
+	f.untold = home.isNews(f)
 	home.findings[key] = f
 
 	had := func(in *incident) bool { return in.findings[key] != nil }
 	home.returned = home.returned || slices.ContainsFunc(all.resolved, had)
 	all.resolved = slices.DeleteFunc(all.resolved, had)
+}
+
+func (all *incidents) begin(now time.Time) *incident {
+	all.count++
+	in := &incident{id: fmt.Sprintf("%d-%d", now.Unix(), all.count), since: now, findings: map[problemKey]*finding{}}
+	all.open = append(all.open, in)
+	return in
+}
+
+// splitOff makes a new incident of the problems that have outlasted all that people know of.
+func (all *incidents) splitOff(in *incident, now time.Time) {
+	untold := in.takeUntold(now)
+	if untold == nil {
+		return
+	}
+
+	for _, f := range untold {
+		f.untold = false
+	}
+
+	// They have lasted, so their message leaves together with the one that resolves the others.
+	next := all.begin(now)
+	next.findings = untold
+	next.critical = criticalWait
+	next.unplanned = warningWait
 }
 
 // advance returns the message that is due about an incident, if any.

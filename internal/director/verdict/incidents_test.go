@@ -177,6 +177,14 @@ func TestIncidents(t *testing.T) {
 			[]period{{15, allDown}, {35, healthy}, {100, manyServicesDown}},
 			[]string{"10 OPENED critical service_down", "59 OPENED critical service_down", "74 RESOLVED critical service_down"},
 		},
+		"a related problem outlasts the first": {
+			[]period{{40, diskFull}, {20, both(diskFull, oneDown)}, {200, oneDown}, rest},
+			[]string{"30 OPENED warning disk_full", "119 RESOLVED warning disk_full", "119 OPENED warning server_down", "319 RESOLVED warning server_down"},
+		},
+		"a related problem ends with the first": {
+			[]period{{40, diskFull}, {100, both(diskFull, oneDown)}, {20, oneDown}, rest},
+			[]string{"30 OPENED warning disk_full", "219 RESOLVED warning disk_full"},
+		},
 		"a silent agent resolves nothing": {
 			[]period{{200, diskFull}, {200, agentStops}},
 			[]string{"30 OPENED warning disk_full", "229 OPENED warning agent_silent"},
