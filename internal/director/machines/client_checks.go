@@ -55,19 +55,25 @@ func clientChecksOf(c *config.Config, old []*clientCheck) (list []*clientCheck) 
 		}
 
 		for _, service := range v.ClientCheck.Services {
-			plan := planOf(v, v.ClientCheck, service)
-			unchanged := func(o *clientCheck) bool {
-				return o.service == service && reflect.DeepEqual(o.checkPlan, plan)
-			}
-			if at := slices.IndexFunc(old, unchanged); at >= 0 {
-				list = append(list, old[at])
-			} else {
-				list = append(list, &clientCheck{plan.newCheck(), plan})
-			}
+			list = append(list, clientCheckOf(planOf(v, v.ClientCheck, service), old))
 		}
 	}
 
 	return list
+}
+
+func clientCheckOf(plan checkPlan, old []*clientCheck) *clientCheck {
+	at := slices.IndexFunc(old, func(o *clientCheck) bool { return o.service == plan.service })
+	if at >= 0 && reflect.DeepEqual(old[at].checkPlan, plan) {
+		return old[at]
+	}
+
+	check := &clientCheck{plan.newCheck(), plan}
+	if at >= 0 {
+		check.Learn(new(old[at].Status()))
+	}
+
+	return check
 }
 
 // runClientCheck runs rounds while this director forwards the service, until ctx ends.
@@ -77,7 +83,7 @@ func (p *Part) runClientCheck(ctx context.Context, c *clientCheck, all *sites) {
 		site, err := all.of(ctx, &c.checkPlan)
 		if err != nil {
 			c.Suspend()
-			p.learnRouters(c)
+			p.learnFromOthers(c)
 		} else {
 			c.Round(ctx, site)
 		}
@@ -91,8 +97,8 @@ func (p *Part) runClientCheck(ctx context.Context, c *clientCheck, all *sites) {
 	}
 }
 
-// learnRouters passes the results of the other directors to a check that stands by.
-func (p *Part) learnRouters(c *clientCheck) {
+// learnFromOthers passes the results of the other directors to a check that stands by.
+func (p *Part) learnFromOthers(c *clientCheck) {
 	for _, d := range p.otherDirectors() {
 		for i := 0; d.snapshot != nil && i < len(d.snapshot.ClientChecks); i++ {
 			if other := &d.snapshot.ClientChecks[i]; other.Service == c.target() && other.UDP == c.overUDP() {

@@ -94,9 +94,15 @@ func (c *Check) Suspend() {
 	})
 }
 
-// Learn notes the routers that have worked for another director. After a failover, a router that still sends the
-// requests to the old MASTER then counts as a failure.
+// Learn notes what another director has found, or the check that a reload replaces. Silence counts only on a way that has
+// worked, so a failover or a reload would otherwise end a failure. It would also hide a router that still sends the
+// requests to the old MASTER.
 func (c *Check) Learn(other *status.ClientCheck) {
+	clear(c.tally.suspects)
+	for _, f := range other.Failures {
+		c.tally.suspects[f.Server] = true
+	}
+
 	for _, w := range other.Ways {
 		if w.Worked && w.Router.IsValid() {
 			c.tally.hairpins[w.Router] = true

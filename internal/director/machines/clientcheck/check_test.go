@@ -206,6 +206,22 @@ func TestRouterAfterFailover(t *testing.T) {
 	}
 }
 
+func TestFailureOutlastsFailover(t *testing.T) {
+	for want, before := range map[string][]status.RequestFailure{"": nil, "m9 2 silent;": {{From: "m8", Server: server(2)}}} {
+		synctest.Test(t, func(t *testing.T) {
+			m := newModel(t, 9)
+			m.Brief = true
+			m.Learn(&status.ClientCheck{Failures: before})
+			m.fault = when(checker.NoSYNACK, toSecond)
+			m.rounds(2)
+
+			if m.failures() != want {
+				t.Errorf("got %q, want %q", m.failures(), want)
+			}
+		})
+	}
+}
+
 func TestWhatIsNoSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newModel(t, 1)

@@ -63,6 +63,7 @@ type tally struct {
 	ignored  map[target]bool // the servers that have only ever been silent or refused; likewise
 	failures map[target]*failure
 	hairpins map[netip.Addr]bool // the routers that have worked for another director
+	suspects map[netip.Addr]bool // the servers that have failed another director, or the check before a reload
 	passed   time.Time
 }
 
@@ -73,6 +74,7 @@ func newTally() *tally {
 		ignored:  map[target]bool{},
 		failures: map[target]*failure{},
 		hairpins: map[netip.Addr]bool{},
+		suspects: map[netip.Addr]bool{},
 	}
 }
 
@@ -123,7 +125,7 @@ func (t *tally) doubt(o *outcome) string {
 		return ""
 	case o.byRouter && !w.Worked && (!o.lost || !t.hairpins[o.Router]):
 		return "no response has ever come through its router"
-	case opened:
+	case opened, t.suspects[o.server]:
 		return ""
 	case !o.server.IsValid():
 		if w.Worked || o.byRouter {
@@ -153,6 +155,8 @@ func (t *tally) pass(o *outcome) {
 	if !o.AtHome {
 		t.passed = o.began
 		t.ways[o.way].Passed = o.began
+		delete(t.suspects, o.server)
+		delete(t.suspects, netip.Addr{})
 	}
 
 	for at, f := range t.failures {
