@@ -92,6 +92,7 @@ func TestSampledOutcomes(t *testing.T) {
 	proxied := func(s *site) { s.Services[0].Flags |= lvs.ProxyProtocol }
 	oneWay := leavesAfter(time.Minute, sides(request(0, fin, opening("<13>")), unseen))
 	status500 := sides(request(0), answer("500"))
+	status503 := sides(request(0), answer("503"))
 	status400 := sides(request(0), answer("400"))
 	isGreeted := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 80, Greeted: true}, unseen)
 	ungreeted := leavesAfter(time.Second, sides(lvs.Side{SYNs: 1, ACK: true, FIN: true}, unseen))
@@ -117,6 +118,9 @@ func TestSampledOutcomes(t *testing.T) {
 		{"a tenth give up", always(isServed), every(10, givesUp), 10, idle, ""},
 		{"long polls", always(isServed), every(2, isWaiting), 12, idle, ""},
 		{"errors", always(isServed), every(2, status500), 6, idle, "critical server_errors " + allThree},
+		{"a scraper at a rate limit", always(isServed), every(2, status503), 6, idle, "notice server_errors " + allThree},
+		{"many at a rate limit", always(isServed), newClients(every(2, status503)), 6, idle, "critical server_errors " + allThree},
+		{"nothing but 503", always(isServed), always(status503), 6, idle, "critical server_errors " + allThree},
 		{"bad requests", always(isServed), always(status400), 6, idle, ""},
 		{"one stranger", always(isClosed), always(isClosed), 6, idle, "notice clients_closed " + allThree},
 		{"one stranger among clients", always(isServed), func(n int) (exchange, byte) { return []exchange{isServed, givesUp}[n%2], byte(10 + n%2) }, 6, idle, ""},

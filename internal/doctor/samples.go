@@ -28,6 +28,12 @@ func (v sample) failed() bool { return v.outcome > served }
 // mayBeProvoked reports whether a healthy server would fail a client like this, such as one with an old version of TLS.
 func (v sample) mayBeProvoked() bool { return v.outcome == turnedAway || v.outcome == tlsBroken }
 
+// mayBeLimited reports whether the answer is that of a rate limit. nginx's is 503.
+func (v sample) mayBeLimited() bool {
+	code := httpStatus(&v.FromServer)
+	return code == "503" || code == "429"
+}
+
 // A clientKey is a client's address at one port of a VIP.
 type clientKey struct {
 	client netip.Addr

@@ -88,11 +88,15 @@ func (t *tally) fromOneClient() bool {
 }
 
 // fromFewStrangers reports whether the failures prove nothing: their clients were never served, and are so few that
-// they may be scanners. It takes more of those if a healthy server would fail them like this.
+// they may be scanners. It takes more of those if a healthy server would fail them like this. A scraper that runs into
+// a rate limit is served now and then.
 func (t *tally) fromFewStrangers() bool {
 	const fewScanners = 4
 	clients := clientsAmong(t.failures, sample.failed)
-	return t.regular == 0 && (clients == 1 || clients <= fewScanners && t.all(sample.mayBeProvoked))
+	scan := t.regular == 0 && (clients == 1 || t.all(sample.mayBeProvoked))
+	scrape := len(t.served) > 0 && t.all(sample.mayBeLimited)
+
+	return clients <= fewScanners && (scan || scrape)
 }
 
 // isClientsOwnDoing reports whether the only client that fails asks for what it can't have, or is a
