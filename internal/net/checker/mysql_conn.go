@@ -40,7 +40,7 @@ func (m *mysqlConn) setGreeted(yes bool) (was bool) {
 func (m *mysqlConn) Close() error {
 	if m.setGreeted(false) {
 		stream := &timeoutConn{m.Conn, m.check}
-		finishHandshake(stream, limitReader(stream))
+		_, _ = finishHandshake(stream, limitReader(stream))
 	}
 	return m.Conn.Close()
 }
