@@ -93,6 +93,9 @@ type draft struct {
 // anyAnswer is for a page that is a guess. A healthy site may redirect it, or not have it.
 const anyAnswer = "status_code 200-499"
 
+// specialSigns mean something to keepalived.conf, so a suggestion copies no text that has them.
+const specialSigns = `#!${}"\`
+
 // usualTimeout is keepalived's default for connect_timeout.
 const usualTimeout = 5 * time.Second
 
@@ -116,6 +119,8 @@ func draftOf(c *checker.Check) draft {
 	switch {
 	case c.HTTP != nil:
 		return draftOfPage(c)
+	case c.SMTP != nil && c.SMTP.HELO != "" && !strings.ContainsAny(c.SMTP.HELO, specialSigns+" "):
+		return draft{scheme: checker.SchemeSMTP, options: []string{"helo_name " + c.SMTP.HELO}}
 	case c.SMTP != nil:
 		return draft{scheme: checker.SchemeSMTP}
 	case c.DNS != nil && c.DNS.Type != "SOA":
@@ -143,8 +148,8 @@ func draftOfPage(c *checker.Check) draft {
 		d.scheme = checker.SchemeHTTPS
 	}
 
-	// A query may hold a secret, and the other signs mean something to keepalived.conf.
-	if !strings.HasPrefix(page.Path, "/") || strings.ContainsAny(page.Path, `?#!${}"\`) {
+	// A query may hold a secret.
+	if !strings.HasPrefix(page.Path, "/") || strings.ContainsAny(page.Path, specialSigns+"?") {
 		d.options = []string{anyAnswer}
 		return d
 	}

@@ -26,6 +26,7 @@ func TestSuggestChecks(t *testing.T) {
 		"Galera's status page":  {"192.0.2.1 3306 TCP", page + "path /\n}\nconnect_port 9200\n}", "client_check mysql://192.0.2.1"},
 		"MySQL":                 {"192.0.2.1 3307 TCP", "MYSQL_CHECK {\n}", "client_check mysql://192.0.2.1:3307"},
 		"SMTP":                  {"192.0.2.1 26 TCP", "SMTP_CHECK {\n}", "client_check smtp://192.0.2.1:26"},
+		"a name for HELO":       {"192.0.2.1 25 TCP", "SMTP_CHECK {\nhelo_name a.example\n}", "client_check smtp://192.0.2.1 {\n    helo_name a.example\n}"},
 		"a slow greeting":       {"192.0.2.1 25 TCP", "SMTP_CHECK {\nconnect_timeout 10\n}", "client_check smtp://192.0.2.1 {\n    connect_timeout 10\n}"},
 		"a host with a port":    {"192.0.2.1 81 TCP", page + "path /up\nvirtualhost shop:80\n}\n}", "client_check http://shop:81/up"},
 		"a zone":                {"192.0.2.1 53 TCP", "DNS_CHECK {\nname example.com\n}", "client_check dns://example.com"},
