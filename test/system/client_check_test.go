@@ -40,7 +40,7 @@ func TestSlowClientCheckOfUDP(t *testing.T) {
 	t.Parallel()
 
 	c := newFleet(t)
-	c.prints("director1", "drover doctor", `to \[192\.0\.2\.100\]:tcp:80 \(\S+\)\n +client_check http://192\.0\.2\.100/\n`)
+	c.prints("director1", "drover doctor", `to \[192\.0\.2\.100\]:tcp:80 \(\S+\)\n +client_check http://192\.0\.2\.100/ \{\n +status_code 200-499\n`)
 
 	c.write(c.file, c.run("director1", "cat "+c.file)+`
 virtual_server 192.0.2.100 53 {
