@@ -100,6 +100,12 @@ func TestSampledOutcomes(t *testing.T) {
 	late := edited(isServed, func(c *lvs.Side, _ time.Time) { c.Waited = answerTime })
 	status404 := sides(request(0), answer("404"))
 	isMute := sides(lvs.Side{SYNs: 1, ACK: true}, unseen)
+	twoScrapers := func(n int) (exchange, byte) {
+		if n%4 == 0 {
+			return isServed, 12
+		}
+		return twoClients(every(2, status503))(n)
+	}
 	oneClient := func(n int) (exchange, byte) { return []exchange{isServed, isStuck}[n%2], byte(10 + n%2) }
 	for _, row := range []struct {
 		name          string
@@ -119,6 +125,8 @@ func TestSampledOutcomes(t *testing.T) {
 		{"long polls", always(isServed), every(2, isWaiting), 12, idle, ""},
 		{"errors", always(isServed), every(2, status500), 6, idle, "critical server_errors " + allThree},
 		{"a scraper at a rate limit", always(isServed), every(2, status503), 6, idle, "notice server_errors " + allThree},
+		{"two scrapers among clients", always(isServed), twoScrapers, 6, idle, "notice server_errors " + allThree},
+		{"two proxies in front", twoClients(always(isServed)), twoClients(every(2, status503)), 6, idle, "critical server_errors " + allThree},
 		{"many at a rate limit", always(isServed), newClients(every(2, status503)), 6, idle, "critical server_errors " + allThree},
 		{"nothing but 503", always(isServed), always(status503), 6, idle, "critical server_errors " + allThree},
 		{"bad requests", always(isServed), always(status400), 6, idle, ""},

@@ -88,15 +88,27 @@ func (t *tally) fromOneClient() bool {
 }
 
 // fromFewStrangers reports whether the failures prove nothing: their clients were never served, and are so few that
-// they may be scanners. It takes more of those if a healthy server would fail them like this. A scraper that runs into
-// a rate limit is served now and then.
+// they may be scanners. It takes more clients if a healthy server would fail them like this.
+//
+// A scraper that runs into a rate limit is served now and then. But if all of several clients fail, they are more
+// likely proxies in front of the site.
 func (t *tally) fromFewStrangers() bool {
 	const fewScanners = 4
 	clients := clientsAmong(t.failures, sample.failed)
 	scan := t.regular == 0 && (clients == 1 || t.all(sample.mayBeProvoked))
-	scrape := len(t.served) > 0 && t.all(sample.mayBeLimited)
+	scrape := len(t.served) > 0 && t.all(sample.mayBeLimited) && (clients == 1 || t.sparesAClient())
 
 	return clients <= fewScanners && (scan || scrape)
+}
+
+// sparesAClient reports whether a client was served and has never failed.
+func (t *tally) sparesAClient() bool {
+	failing := map[netip.Addr]bool{}
+	for _, v := range t.failures {
+		failing[v.Client.Addr()] = true
+	}
+
+	return slices.ContainsFunc(t.served, func(v sample) bool { return !failing[v.Client.Addr()] })
 }
 
 // isClientsOwnDoing reports whether the only client that fails asks for what it can't have, or is a
