@@ -102,7 +102,7 @@ func TestDropsOfFewClientsDontFlap(t *testing.T) {
 		run(t, w, s, refuses, 8*time.Second, false)
 
 		for range 5 {
-			run(t, w, s, idle, 12*time.Second, false)
+			run(t, w, s, idle, recently+time.Second, false)
 			run(t, w, s, refuses, time.Second, false)
 			if got := outline(t, w); got != "critical no_server_accepts director1" {
 				t.Fatalf("got %q while clients are refused", got)

@@ -176,7 +176,8 @@ func (f *Facts) incomplete(err error) []status.Problem {
 	return []status.Problem{f.describe(problem.VerdictIncomplete, status.Values{"reason": err.Error()})}
 }
 
-// hasNews reports whether it is worth reading the connections: a packet has come lately, or a handshake is open.
+// hasNews reports whether it is worth reading the connections: a packet has come lately, a handshake is open, or a
+// finding rests on older drops.
 func (w *Watch) hasNews(f *Facts) bool {
 	packets := f.IncidentCount
 	for i := range f.Services {
@@ -188,7 +189,7 @@ func (w *Watch) hasNews(f *Facts) bool {
 		w.packetAt = f.At
 	}
 
-	return len(w.syns) > 0 || f.At.Sub(w.packetAt) < recently
+	return len(w.syns) > 0 || len(w.dropping) > 0 || f.At.Sub(w.packetAt) < recently
 }
 
 // recall adds what earlier polls have shown to the facts. It forgets the servers and VIPs that are gone or on standby.
