@@ -222,6 +222,21 @@ func TestFailureOutlastsFailover(t *testing.T) {
 	}
 }
 
+func TestPassEndsALearnedOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newModel(t, 1, 9)
+		m.Learn(&status.ClientCheck{Failures: []status.RequestFailure{{From: "m8"}}})
+
+		// A firewall has always kept one sender from the VIP.
+		m.fault = when(lost, func(t trip) bool { return t.from == 1 })
+		m.rounds(8)
+
+		if m.failures() != "" {
+			t.Errorf("got %q although the other sender is served", m.failures())
+		}
+	})
+}
+
 func TestWhatIsNoSuccess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := newModel(t, 1)

@@ -155,8 +155,8 @@ func (t *tally) pass(o *outcome) {
 	if !o.AtHome {
 		t.passed = o.began
 		t.ways[o.way].Passed = o.began
-		delete(t.suspects, o.server)
-		delete(t.suspects, netip.Addr{})
+		t.acquit(o.server)
+		t.acquit(netip.Addr{})
 	}
 
 	for at, f := range t.failures {
@@ -171,6 +171,17 @@ func (t *tally) pass(o *outcome) {
 			}
 		}
 	}
+}
+
+// acquit ends the suspicion of a server; the zero address stands for the whole service. The server's failures end too,
+// because their senders may never have reached it. A real failure returns in the next round.
+func (t *tally) acquit(server netip.Addr) {
+	if !t.suspects[server] {
+		return
+	}
+
+	delete(t.suspects, server)
+	maps.DeleteFunc(t.failures, func(at target, _ *failure) bool { return at.server == server })
 }
 
 func (t *tally) fail(o *outcome) {
