@@ -12,10 +12,10 @@ import (
 	"github.com/drover-lvs/drover/internal/net/checker"
 )
 
-const (
-	defaultDelay   = 60 * time.Second
-	defaultTimeout = 5 * time.Second
-)
+const defaultDelay = 60 * time.Second
+
+// DefaultConnectTimeout is keepalived's default for the connect_timeout of a health check.
+const DefaultConnectTimeout = 5 * time.Second
 
 // finishCheck builds the final check, with the defaults and the settings that it inherits from its real and virtual
 // server. It returns false if the check must be dropped.
@@ -29,7 +29,7 @@ func (b *Builder) finishCheck(c *checkBuild, r *realBuild, v *virtualBuild, addr
 
 	check.Delay = *cmp.Or(s.delay, new(defaultDelay))
 	retry, retryDelay := DefaultRetry(check.Kind, check.Delay)
-	check.Timing.Timeout = *cmp.Or(s.timeout, new(defaultTimeout))
+	check.Timing.Timeout = *cmp.Or(s.timeout, new(DefaultConnectTimeout))
 	check.Warmup = *cmp.Or(s.warmup, new(check.Delay))
 	check.Retry = *cmp.Or(s.retry, &retry)
 	check.RetryDelay = *cmp.Or(s.retryDelay, &retryDelay)

@@ -25,7 +25,7 @@ func (s settings) defaults() CheckDefaults {
 		Alpha:         *cmp.Or(s.alpha, new(false)),
 		Retry:         *cmp.Or(s.retry, new(0)),
 		Delay:         *cmp.Or(s.delay, new(defaultDelay)),
-		Timeout:       *cmp.Or(s.timeout, new(defaultTimeout)),
+		Timeout:       *cmp.Or(s.timeout, new(DefaultConnectTimeout)),
 		RetryDelay:    *cmp.Or(s.retryDelay, &none),
 		Warmup:        *cmp.Or(s.warmup, &none),
 		VirtualHost:   s.virtualHost,

@@ -42,10 +42,13 @@ type drops struct {
 }
 
 // A dropKey names one counter's drops of one service.
-type dropKey struct{ service, counter string }
+type dropKey struct {
+	service lvs.ServiceKey
+	counter string
+}
 
 func (s *server) dropKey(counter string) dropKey {
-	return dropKey{s.service.ServiceKey.String(), counter}
+	return dropKey{s.service.ServiceKey, counter}
 }
 
 // checkDrops finds the services whose clients the data path itself drops. It notes them in f.dropping for the next poll.
@@ -84,7 +87,8 @@ func (f *Facts) areOver(d *drops) bool {
 	return since >= leastFailures+4*between/len(d.repeated) && f.At.Sub(d.last.At) > 2*handshakeTime
 }
 
-// isCurrent reports whether a drop still counts. Those of a finding count for longer, or it would come and go with few clients.
+// isCurrent reports whether a drop still counts. The drops of a finding count for longer, or with few clients
+// the finding would come and go.
 func (f *Facts) isCurrent(s *server, i *Incident) bool {
 	if f.dropping[s.dropKey(i.Counter)] {
 		return f.At.Sub(i.At) < findingMemory

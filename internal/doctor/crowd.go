@@ -12,7 +12,7 @@ const (
 	crowdConnections = 120
 )
 
-// A crowd tells whether a service's traffic is steady and comes from many clients. Such traffic does not stop by
+// A crowd records whether a service's traffic is steady and comes from many clients. Such traffic does not stop by
 // itself, as that of a job, a benchmark or a crawler does.
 type crowd struct {
 	minutes int                // in a row, that had a crowd

@@ -187,7 +187,7 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 			v.outcome = waiting
 		}
 
-	case waiting: // until a service has answered, nobody knows how long it takes
+	case waiting: // until a service has answered, its usual delay is unknown
 		prompt := h.answers && !h.polls
 		counts = prompt && v.expectsAnswer(h)
 		if counts || prompt && v.Protocol == lvs.UDP {

@@ -48,7 +48,7 @@ type Problem struct {
 	Causes                      []string
 }
 
-// A Message is one POST to a director's web hook. It counts whatever it says, because each one disturbs somebody.
+// A Message is one POST to a director's web hook. It counts whatever it says, because each one disturbs the person on call.
 type Message struct {
 	At time.Duration `json:"-"`
 

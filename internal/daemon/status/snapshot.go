@@ -40,7 +40,7 @@ type Snapshot struct {
 	DataPath DataPath  `json:"data_path,omitzero"`  // absent until the director has a virtual server
 	Hooks    Hooks     `json:"hooks,omitzero"`
 	Verdict  Verdict   `json:"verdict,omitzero"`
-	// Alerts is absent if nobody gets incidents.
+	// Alerts is absent if no receiver gets incidents.
 	Alerts *Alerts `json:"alerts,omitempty"`
 	// Cluster is absent if this director has joined none.
 	Cluster *Cluster `json:"cluster,omitempty"`

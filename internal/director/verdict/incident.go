@@ -116,10 +116,11 @@ func (in *incident) takeUntold(now time.Time) map[problemKey]*finding {
 	untold := map[problemKey]*finding{}
 	toldSeenAt := in.toldAt
 	for key, f := range in.findings {
-		if !f.untold {
-			toldSeenAt = later(toldSeenAt, f.seenAt)
-		} else if f.seenAt.Equal(now) {
+		switch {
+		case f.untold && f.seenAt.Equal(now):
 			untold[key] = f
+		case !f.untold && f.seenAt.After(toldSeenAt):
+			toldSeenAt = f.seenAt
 		}
 	}
 
@@ -132,14 +133,7 @@ func (in *incident) takeUntold(now time.Time) map[problemKey]*finding {
 	return untold
 }
 
-func later(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
-
-// absorb adds the findings of another incident, about which nobody was told.
+// absorb adds the findings of another incident, which has sent no message.
 func (in *incident) absorb(other *incident) {
 	maps.Copy(in.findings, other.findings)
 	in.critical = max(in.critical, other.critical)

@@ -84,7 +84,7 @@ func byHeadline(a, b status.Problem) int { return strings.Compare(a.What, b.What
 // noteTakeover returns a message if this director has taken over from one that fell silent. Unless it polls that
 // director, no problem says so: a BACKUP sends no adverts, and so looks like a dead one.
 func (all *incidents) noteTakeover(s *status.Snapshot) []status.Event {
-	const missedAdverts = 2 // a director that stops or gives way says so, and is replaced sooner
+	const missedAdverts = 2 // a director that stops or yields says so, and is replaced sooner
 	if len(s.Peers) > 0 {
 		return nil
 	}

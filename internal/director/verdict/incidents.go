@@ -48,7 +48,7 @@ func (all *incidents) update(s *status.Snapshot, problems []status.Problem, depl
 	return append(events, all.noteTakeover(s)...)
 }
 
-// sort gives each warning and each critical problem to an incident.
+// sort assigns each warning and each critical problem to an incident.
 func (all *incidents) sort(s *status.Snapshot, problems []status.Problem, deploying bool) {
 	work := plannedWorkOf(s, deploying)
 	machines := machineNames(s)

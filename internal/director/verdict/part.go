@@ -67,7 +67,7 @@ func (p *Part) Run(ctx context.Context) error {
 	}
 }
 
-// eventsOf returns the events that a snapshot causes. There are no incidents while nobody would get them.
+// eventsOf returns the events that a snapshot causes. There are no incidents while no receiver would get them.
 func (p *Part) eventsOf(s *status.Snapshot) []status.Event {
 	problems := problemsOf(s)
 	events := p.tracker.update(s, problems)

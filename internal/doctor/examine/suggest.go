@@ -96,12 +96,9 @@ const anyAnswer = "status_code 200-499"
 // specialSigns mean something to keepalived.conf, so a suggestion copies no text that has them.
 const specialSigns = `#!${}"\`
 
-// usualTimeout is keepalived's default for connect_timeout.
-const usualTimeout = 5 * time.Second
-
-// withTimeout gives the servers as much time as their health check does, if somebody has raised that.
+// withTimeout returns the draft with a health check's connect_timeout, if that timeout is above the default.
 func (d draft) withTimeout(timeout time.Duration) draft {
-	if timeout > usualTimeout {
+	if timeout > config.DefaultConnectTimeout {
 		d.options = append(d.options, fmt.Sprint("connect_timeout ", min(timeout, checker.LongestVisitTimeout).Seconds()))
 	}
 	return d

@@ -136,7 +136,7 @@ func reason(err error) string {
 	text := []rune(charset.Readable(err.Error()))
 	text = text[:min(len(text), 200)]
 
-	// It may quote the server, which must not steer the terminal of whoever reads the log.
+	// The text may quote the server, which must not steer the terminal that shows the log.
 	for i, c := range text {
 		if unicode.In(c, unicode.Cc, unicode.Bidi_Control) {
 			text[i] = ' '

@@ -138,7 +138,7 @@ func abandonMySQL(conn net.Conn, timeout time.Duration) {
 	_ = writeLogin(conn)
 
 	// If the server hangs, it will accept the connection later. After a reset it can't look up our address, so it
-	// blames nobody.
+	// counts no error against that address.
 	if tcp, ok := conn.(*net.TCPConn); ok {
 		_ = tcp.SetLinger(0)
 	}
