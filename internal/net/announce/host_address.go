@@ -195,7 +195,23 @@ func deleteAddresses(ids []addressID, promote map[string]bool) []error {
 		defer writeMarks(nil)
 	}
 
-	return execute(requests)
+	results := execute(requests)
+	deleteHostRoutes(ids, results)
+
+	return results
+}
+
+// deleteHostRoutes deletes the routes of the IPv6 /128 addresses that were deleted. Some kernels leave the route of an
+// address with a lifetime to their garbage collector. A larger subnet's route stays, because other addresses may share it.
+func deleteHostRoutes(ids []addressID, results []error) {
+	var requests []request
+	for i, id := range ids {
+		if results[i] == nil && id.bits == 128 {
+			requests = append(requests, id.routeDeletion())
+		}
+	}
+
+	execute(requests) // a route may be gone already, and otherwise expires
 }
 
 func promoteSecondaries(device string) (changed bool, err error) {

@@ -106,6 +106,19 @@ func (id addressID) message(scope int) []byte {
 
 func (id addressID) deletion() request { return request{unix.RTM_DELADDR, 0, id.message(0)} }
 
+// routeDeletion returns the request that deletes the kernel's route for an IPv6 address.
+func (id addressID) routeDeletion() request {
+	header := nl.NewRtDelMsg()
+	header.Family = unix.AF_INET6
+	header.Dst_len = uint8(id.bits)
+	header.Protocol = unix.RTPROT_KERNEL
+
+	m := appendAttribute(bytes.Clone(header.Serialize()), unix.RTA_DST, id.local.AsSlice())
+	m = appendAttribute(m, unix.RTA_OIF, nl.Uint32Attr(uint32(id.index)))
+
+	return request{unix.RTM_DELROUTE, 0, m}
+}
+
 // message returns the netlink message that adds or renews the address. It sets IFA_PROTO to mark
 // the address as Drover's. It skips duplicate address detection, because the previous master may
 // still have the address for a moment.

@@ -59,6 +59,32 @@ func TestHostAddresses(t *testing.T) {
 	}
 }
 
+func TestDeletedLeaseLeavesNoRoute(t *testing.T) {
+	t.Parallel()
+
+	links.Within(t, func() {
+		var h Host
+		vip := Address{Prefix: netip.MustParsePrefix("2001:db8::100/128"), Device: "eth0"}
+		routes := func() string {
+			out, err := ip("", "-6", "route", "show", vip.Prefix.String())
+			if err != nil {
+				t.Error(err)
+			}
+			return out
+		}
+
+		h.Add([]Lease{{Address: vip, Lifetime: time.Minute}})
+		if routes() == "" {
+			t.Error("the VIP has no route")
+		}
+
+		h.Delete([]Address{vip})
+		if left := routes(); left != "" {
+			t.Errorf("left: %s", left)
+		}
+	}, links.Interface{Name: "eth0"})
+}
+
 func put(t *testing.T, a Address, changed bool) {
 	t.Helper()
 	if r := new(Host).Add([]Lease{{Address: a}})[0]; r.Err != nil || r.Changed != changed {
