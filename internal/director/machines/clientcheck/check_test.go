@@ -234,6 +234,9 @@ func TestPassEndsALearnedOutage(t *testing.T) {
 		if m.failures() != "" {
 			t.Errorf("got %q although the other sender is served", m.failures())
 		}
+		if len(m.tally.suspects) > 0 {
+			t.Errorf("still suspects %v", m.tally.suspects)
+		}
 	})
 }
 
