@@ -2,11 +2,14 @@ package doctor
 
 import (
 	"math"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 var (
@@ -71,6 +74,29 @@ func TestHangBesideKeptConnections(t *testing.T) {
 				t.Errorf("with %d%% kept alive: got %q, want %q", percent, got, want)
 			}
 		})
+	}
+}
+
+// TestStandingOutEndsLater: it takes less evidence to keep a finding than to begin one, so that it does not flap.
+func TestStandingOutEndsLater(t *testing.T) {
+	now := time.Now()
+	samples := func(n int, suspicion outcome) []sample {
+		return slices.Repeat([]sample{{Sample: &lvs.Sample{Began: now.Add(-time.Minute)}, outcome: served, suspicion: suspicion}}, n)
+	}
+
+	s := &server{history: &history{}, service: &lvs.ServiceState{}}
+	s.service.Scheduler = "rr"
+
+	for i, step := range []struct {
+		cutOff int // of the server's 20 samples; its siblings have none among their 20
+		want   bool
+	}{{8, false}, {20, true}, {8, true}, {2, false}, {8, false}} {
+		own := slices.Concat(samples(step.cutOff, cutOff), samples(20-step.cutOff, undecided))
+		s.singleOut(own, slices.Concat(own, samples(20, undecided)), 0, now)
+
+		if s.standsOut != step.want {
+			t.Errorf("step %d, with %d cut off: stands out is %v, want %v", i, step.cutOff, s.standsOut, step.want)
+		}
 	}
 }
 
