@@ -22,10 +22,22 @@ func question(text string, repeats int, answer string) exchange {
 	}
 }
 
+// answeredAfter returns an exchange whose server answers each repeat too, after a delay.
+func answeredAfter(delay time.Duration, e exchange) exchange {
+	return func(began time.Time) (client, server lvs.Side) {
+		client, server = e(began)
+		server.Packets = client.Packets
+		server.LastAt = client.SentAt.Add(delay)
+
+		return client, server
+	}
+}
+
 func TestUDPQuestions(t *testing.T) {
 	const query, answer, servfail = "id\x01\x00\x00\x01", "id\x81\x80\x00\x01", "id\x81\x82\x00\x01"
 	const unansweredBySecond = " udp_unanswered 198.51.100.12"
 	answered, once, repeated := question(query, 0, answer), question(query, 0, ""), question(query, 2, "")
+	answeredThrice := question(query, 2, answer)
 	junk := question("junk, twelve", 0, "")
 
 	for _, row := range []struct {
@@ -44,6 +56,9 @@ func TestUDPQuestions(t *testing.T) {
 		{"all NTP servers are silent", nat, 123, anywhere(answered), anywhere(junk), "warning udp_unanswered"},
 		{"DNS never worked", nat, 53, anywhere(repeated), anywhere(repeated), "critical udp_unanswered"},
 		{"one DNS server fails", nat, 53, anywhere(answered), atSecond(question(query, 0, servfail), answered), "warning clients_turned_away 198.51.100.12"},
+		{"DNS replies get lost behind the director", nat, 53, anywhere(answered), anywhere(answeredAfter(0, answeredThrice)), "critical udp_unanswered"},
+		{"DNS is slow", nat, 53, anywhere(answered), anywhere(answeredAfter(3*time.Second, answeredThrice)), "ok"},
+		{"a client's pings look alike", nat, 9000, anywhere(answered), anywhere(answeredAfter(0, answeredThrice)), "ok"},
 		{"junk for DNS", nat, 53, anywhere(answered), anywhere(junk), "ok"},
 		{"one-way", nat, 514, anywhere(repeated), anywhere(repeated), "ok"},
 		{"one-way with rare replies", nat, 9000, anywhere(answered), anywhere(once), "ok"},

@@ -74,6 +74,8 @@ func datagramOutcome(s *lvs.Sample, now time.Time) outcome {
 	switch {
 	case refuses:
 		return denied
+	case repliesAreLost(s):
+		return unanswered
 	case s.FromServer.Packets > 0:
 		return served
 	case now.Sub(s.Began) < answerTime, direct && !slices.Contains(numberedUDP, s.Virtual.Port()):
@@ -85,6 +87,16 @@ func datagramOutcome(s *lvs.Sample, now time.Time) outcome {
 	}
 
 	return waiting
+}
+
+// repliesAreLost reports whether a UDP client keeps repeating a numbered question, although the server answers each one
+// at once. A slow server's answers come long after the repeats.
+func repliesAreLost(s *lvs.Sample) bool {
+	const atOnce = 200 * time.Millisecond
+	client, server := &s.FromClient, &s.FromServer
+	keepsAsking := slices.Contains(numberedUDP, s.Virtual.Port()) && client.Repeats > 1 && client.SentAt.Sub(s.Began) >= leastWait
+
+	return keepsAsking && server.Packets >= client.Packets && server.LastAt.Sub(client.SentAt) < atOnce
 }
 
 // endOf returns how a connection went on after the server's first data.
