@@ -32,6 +32,13 @@ func (f *Facts) samplesOf(servers []*server) (all []sample) {
 	return all
 }
 
+// withFailures returns the servers that have a failed sample.
+func (f *Facts) withFailures(servers []*server) []*server {
+	return slices.DeleteFunc(slices.Clone(servers), func(s *server) bool {
+		return !slices.ContainsFunc(f.sampled[s], sample.failed)
+	})
+}
+
 // findingsOf returns what the current samples of a service's servers show.
 func (f *Facts) findingsOf(servers []*server) map[*server]*finding {
 	found := map[*server]*finding{}
@@ -54,9 +61,7 @@ func (f *Facts) findingsOf(servers []*server) map[*server]*finding {
 				})
 		}
 
-		hit := slices.DeleteFunc(slices.Clone(servers), func(s *server) bool {
-			return !slices.ContainsFunc(f.sampled[s], sample.failed)
-		})
+		hit := f.withFailures(servers)
 		if client, alone := total.onlyClient(); alone && len(hit) > 1 {
 			add(f.aboutClient(client, hit, &total), hit...)
 			return found
@@ -131,7 +136,7 @@ func stageOf(v sample) phrase {
 		return phrase{"in the TLS handshake", "TLS 握手期间"}
 	case beginsWith(client, tlsHandshake):
 		return phrase{"after the TLS handshake", "TLS 握手之后"}
-	case answered:
+	case answered, client.Greeted:
 		return phrase{"after the server's first data", "服务器发出首批数据之后"}
 	case client.Bytes == 0:
 		return phrase{"before the server's greeting", "服务器发出欢迎信息之前"}

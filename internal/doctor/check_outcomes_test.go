@@ -95,6 +95,16 @@ func TestSampledOutcomes(t *testing.T) {
 	status503 := sides(request(0), answer("503"))
 	status400 := sides(request(0), answer("400"))
 	isGreeted := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 80, Greeted: true}, unseen)
+	logsIn := sides(request(300, greeted, opening("\x4c\x00\x00\x01")), unseen)
+	isBlocked := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 300, Greeted: true}, answer("", opening(mysqlError)))
+	afterALogin := func(e exchange) pattern {
+		return func(n int) (exchange, byte) {
+			if n == 0 {
+				return logsIn, 20
+			}
+			return twoClients(always(e))(n)
+		}
+	}
 	ungreeted := leavesAfter(time.Second, sides(lvs.Side{SYNs: 1, ACK: true, FIN: true}, unseen))
 
 	late := edited(isServed, func(c *lvs.Side, _ time.Time) { c.Waited = answerTime })
@@ -135,6 +145,11 @@ func TestSampledOutcomes(t *testing.T) {
 		{"a known client sends junk", always(isServed), always(leavesAfter(time.Second, sides(request(0, fin, opening("junk")), unseen))), 6, idle, ""},
 		{"or too little to tell", always(isServed), always(leavesAfter(time.Second, sides(lvs.Side{SYNs: 1, ACK: true, FIN: true, Bytes: 4}, unseen))), 6, idle, ""},
 		{"MySQL turns all away", always(isGreeted), always(sides(mute, answer("", opening(mysqlError)))), 6, idle, "critical clients_turned_away " + allThree},
+		{"MySQL blocks its clients", afterALogin(logsIn), twoClients(always(isBlocked)), 6, idle, "critical clients_turned_away " + allThree},
+		{"MySQL blocks two scanners", afterALogin(isGreeted), twoClients(always(isBlocked)), 6, idle, "notice clients_turned_away " + allThree},
+		{"or two that send junk", afterALogin(sides(request(80, greeted, opening("SSH-2.0")), unseen)), twoClients(always(isBlocked)), 6, idle, "notice clients_turned_away " + allThree},
+		{"logins get lost", afterALogin(logsIn), twoClients(always(lasts(0, isGreeted))), 6, idle, "warning clients_stalled " + allThree},
+		{"scanners wait after the greeting", afterALogin(isGreeted), twoClients(always(lasts(0, isGreeted))), 6, idle, ""},
 		{"one server speaks no TLS", always(pageOverTLS), every(3, sides(request(0, opening(hello)), answer("400"))), 6, idle, "critical clients_turned_away 192.0.2.12 192.0.2.12"},
 		{"one server has a wrong certificate", always(pageOverTLS), every(3, refusesCertificate), 6, idle, "critical tls_handshakes_fail 192.0.2.12 192.0.2.12"},
 		{"three scanners, and nobody else", always(pageOverTLS), func(n int) (exchange, byte) { return refusesCertificate, byte(20 + n/3%3) }, 6, idle, "notice tls_handshakes_fail " + allThree},

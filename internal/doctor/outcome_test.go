@@ -38,6 +38,8 @@ func fin(s *lvs.Side) { s.FIN = true }
 func rst(s *lvs.Side) { s.RST = true }
 func gap(s *lvs.Side) { s.Gap = true }
 
+func greeted(s *lvs.Side) { s.Greeted = true }
+
 func opening(text string) func(*lvs.Side) { return func(s *lvs.Side) { s.Opening = text } }
 
 func repeats(n, size int) func(*lvs.Side) {

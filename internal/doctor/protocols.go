@@ -58,6 +58,7 @@ const (
 	speaksHTTP language = 1 << iota
 	speaksTLS
 	speaksDNS
+	speaksMySQL
 )
 
 // languageOf returns what a client has begun with, or 0 for another protocol, which may be one-way.
@@ -74,6 +75,8 @@ func languageOf(s *lvs.Sample) language {
 		return speaksTLS
 	case beginsWith(client, httpMethods...):
 		return speaksHTTP
+	case isMySQLLogin(client):
+		return speaksMySQL
 	}
 
 	return 0
@@ -121,11 +124,26 @@ func refusalOf(s *lvs.Sample) (refusal phrase, refuses bool) {
 	return phrase{}, false
 }
 
-// isMySQLError reports whether a server has begun with a short packet number 0 of the type ERR.
+// mysqlHeader is the size of the header of a MySQL packet.
+const mysqlHeader = 4
+
+// firstMySQLPacket reads a side's first bytes as the header of a MySQL packet. The size includes the header.
+func firstMySQLPacket(side *lvs.Side) (size uint32, number byte) {
+	length := uint32(byteAt(side, 0)) | uint32(byteAt(side, 1))<<8 | uint32(byteAt(side, 2))<<16
+	return mysqlHeader + length, byteAt(side, 3)
+}
+
+// isMySQLError reports whether a server has sent only a packet number 0 of the type ERR.
 func isMySQLError(server *lvs.Side) bool {
-	const header, typeERR = 4, 0xff
-	length := uint32(byteAt(server, 0)) | uint32(byteAt(server, 1))<<8
-	return server.Bytes == header+length && byteAt(server, 2) == 0 && byteAt(server, 3) == 0 && byteAt(server, header) == typeERR
+	const typeERR = 0xff
+	size, number := firstMySQLPacket(server)
+	return server.Bytes == size && number == 0 && byteAt(server, mysqlHeader) == typeERR
+}
+
+// isMySQLLogin reports whether a client has answered a greeting with a whole packet number 1.
+func isMySQLLogin(client *lvs.Side) bool {
+	size, number := firstMySQLPacket(client)
+	return client.Greeted && client.Bytes >= size && number == 1
 }
 
 func dnsRefusal(s *lvs.Sample) (refusal phrase, refuses bool) {

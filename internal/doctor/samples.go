@@ -123,6 +123,7 @@ func (f *Facts) readSamples() error {
 			pasts[at] = pasts[at].with(v)
 		} else if s.finding == nil {
 			v.background = pasts[at].background()
+			s.background = v.background
 		}
 
 		f.known[who] = f.noteProgress(s, v, known)
@@ -163,10 +164,13 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 	client := &v.FromClient
 	counts := true
 	v.regular = !known.served.IsZero()
-	if v.isJunk(h) {
+
+	switch {
+	case v.isOnlyGreeted(h) && v.regular && v.outcome == silent: // its login does not arrive
+		v.outcome = waiting
+	case v.isOnlyGreeted(h), v.isJunk(h):
 		v.outcome = undecided
-	}
-	if v.outcome == rejected && s.service.Flags&lvs.ProxyProtocol == 0 { // some requests are simply bad
+	case v.outcome == rejected && s.service.Flags&lvs.ProxyProtocol == 0: // some requests are simply bad
 		v.outcome = denied
 	}
 
@@ -225,6 +229,12 @@ func (v sample) isJunk(h traits) bool {
 	client := &v.FromClient
 	hasBegun := client.Opening != "" || client.Bytes > 0 && client.Bytes < shortestRequest
 	return hasBegun && h.speaks != 0 && h.speaks&languageOf(v.Sample) == 0
+}
+
+// isOnlyGreeted reports whether the client has got a greeting, as any scanner does, and has not gone on like the
+// service's clients. MySQL soon blocks its address.
+func (v sample) isOnlyGreeted(h traits) bool {
+	return h.speaks != 0 && v.FromClient.Greeted && v.FromClient.Bytes == 0 && v.outcome != turnedAway
 }
 
 // expectsAnswer reports whether the client waits for data. A connection that has asked nothing,

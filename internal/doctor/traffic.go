@@ -32,8 +32,9 @@ type history struct {
 	openedAt    time.Time // the start of the last sampled connection whose handshake has finished
 	clientsFail bool      // several clients have failed since its probes began to fail
 
-	finding   *finding // what its samples have shown, until they show that it is over
-	standsOut bool     // its samples differed from its siblings' at the last poll
+	finding    *finding // what its samples have shown, until they show that it is over
+	background float64  // that of its last sample before the finding
+	standsOut  bool     // its samples differed from its siblings' at the last poll
 
 	replies            uint64    // the counter of packets from the server
 	quietFrom, quietTo time.Time // the latest period without such a packet
