@@ -23,7 +23,12 @@ type finding struct {
 func (f *Facts) steadyFindings(servers []*server) (problems []status.Problem) {
 	fresh := f.findingsOf(servers)
 	for _, s := range servers {
-		s.finding = f.nextFinding(s, fresh[s])
+		if f.stillHolds(s, fresh[s]) {
+			s.finding.failingAt = f.At
+		} else {
+			s.finding = f.nextFinding(s, fresh[s])
+		}
+
 		if s.finding == nil {
 			continue
 		}
@@ -34,6 +39,26 @@ func (f *Facts) steadyFindings(servers []*server) (problems []status.Problem) {
 	}
 
 	return problems
+}
+
+// stillHolds reports whether the servers of a finding fail more often than they did before it, although that is too little
+// for a new one. The share of failures swings from poll to poll, and from server to server.
+func (f *Facts) stillHolds(s *server, fresh *finding) bool {
+	old := s.finding
+	if old == nil || !s.judgedBySamples() || fresh != nil && fresh.servers >= min(old.servers, 2) {
+		return false
+	}
+
+	servers := []*server{s}
+	if old.servers > 1 {
+		servers = slices.DeleteFunc(slices.Clone(*s.siblings), func(other *server) bool { return !other.judgedBySamples() })
+		if len(f.withFailures(servers)) < 2 {
+			return false
+		}
+	}
+
+	t := tallyOf(f.samplesOf(servers))
+	return t.suggestsFault() && chanceOfFailures(len(t.failures), len(t.failures)+len(t.served), s.background) < often
 }
 
 // nextFinding returns a server's finding after this poll. fresh is what its current samples show, or nil.

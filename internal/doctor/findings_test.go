@@ -23,6 +23,9 @@ func TestFindingsDontFlap(t *testing.T) {
 		"a third fail": {5, func(v *visitors) func() visit {
 			return v.sometimes(33, each(anywhere(givesUp)), each(anywhere(isAnswered)))
 		}},
+		"a fifth fail": {5, func(v *visitors) func() visit {
+			return v.sometimes(20, each(anywhere(givesUp)), each(anywhere(isAnswered)))
+		}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			v := newVisitors(t, dr())
@@ -55,6 +58,20 @@ func TestNextProblemOfTheSameClientsNeedNotWait(t *testing.T) {
 		var w Watch
 		w.lasting(time.Now(), about(problem.ServerLacksVIP, "192.0.2.100:80"))
 		if got := w.lasting(time.Now(), about(problem.ClientsStuck, service)); len(got) != want {
+			t.Errorf("%s: got %v, want %d problems", service, got, want)
+		}
+	}
+}
+
+func TestSameProblemAtASiblingNeedNotWait(t *testing.T) {
+	at := func(service, server string) []status.Problem {
+		values := status.Values{"service": service, "address": server, "server": server}
+		return []status.Problem{problem.Describe(problem.ServerNoReturnRoute, time.Time{}, values)}
+	}
+
+	for service, want := range map[string]int{"192.0.2.100:80": 1, "192.0.2.100:443": 0} {
+		w := Watch{reported: at("192.0.2.100:80", "192.0.2.11")}
+		if got := w.lasting(time.Now(), at(service, "192.0.2.12")); len(got) != want {
 			t.Errorf("%s: got %v, want %d problems", service, got, want)
 		}
 	}

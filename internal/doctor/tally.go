@@ -56,17 +56,13 @@ func tallyOf(samples []sample) (t tally) {
 // failing reports whether enough connections fail for a finding: all of the latest, a fifth of the regular clients'
 // connections, or a quarter of many. They must also be more than the service usually has.
 func (t *tally) failing() bool {
-	failed, served := len(t.failures), len(t.served)
-	if failed < leastFailures || t.recovered() {
+	if !t.suggestsFault() {
 		return false
 	}
 
+	failed, served := len(t.failures), len(t.served)
 	span := t.failures[failed-1].Began.Sub(t.failures[0].Began)
 	if span < leastSpan || span < waitingSpan && t.all(func(v sample) bool { return v.outcome == waiting }) {
-		return false
-	}
-
-	if t.fromOneClient() && t.isClientsOwnDoing() {
 		return false
 	}
 
@@ -77,6 +73,11 @@ func (t *tally) failing() bool {
 	fifthOfRegulars := t.regular >= leastFailures && 4*t.regular >= served
 	quarterOfMany := failed >= manyFailures && 3*failed >= served
 	return served == 0 || fifthOfRegulars || quarterOfMany
+}
+
+// suggestsFault reports whether several connections have failed lately, and not by their client's own doing.
+func (t *tally) suggestsFault() bool {
+	return len(t.failures) >= leastFailures && !t.recovered() && !t.isClientsOwnDoing()
 }
 
 func (t *tally) all(is func(sample) bool) bool {
@@ -111,9 +112,13 @@ func (t *tally) sparesAClient() bool {
 	return slices.ContainsFunc(t.served, func(v sample) bool { return !failing[v.Client.Addr()] })
 }
 
-// isClientsOwnDoing reports whether the only client that fails asks for what it can't have, or is a
+// isClientsOwnDoing reports whether only one client fails, and asks for what it can't have, or is a
 // stranger or a scanner among clients that are served.
 func (t *tally) isClientsOwnDoing() bool {
+	if !t.fromOneClient() {
+		return false
+	}
+
 	client := t.failures[0].Client.Addr()
 	othersServed := slices.ContainsFunc(t.served, func(v sample) bool { return v.Client.Addr() != client })
 	return t.all(func(v sample) bool { return v.outcome == denied }) ||
