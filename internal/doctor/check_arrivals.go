@@ -35,7 +35,7 @@ type arrivals struct {
 	volume       volume // of new connections
 	packetVolume volume
 	crowd        crowd
-	halved       bool // the traffic has fallen to under half, and has not recovered
+	halved       bool // the traffic has fallen to under half of a steady crowd's, and has not recovered
 }
 
 // stopped reports whether steady traffic has paused for twice as long as it ever does. That stays a
@@ -72,7 +72,7 @@ func (a *arrivals) count(packets uint64, now time.Time) {
 
 // countCrowd notes a poll's samples. While traffic is missing, it keeps what the service had before.
 func (a *arrivals) countCrowd(samples []sample, now time.Time) {
-	a.halved = a.fell() && (a.halved || 2*a.volume.rate < a.volume.usual())
+	a.halved = a.fell() && a.crowd.isSteady() && (a.halved || 2*a.volume.rate < a.volume.usual()*a.crowd.share())
 	if !a.stopped(now) && !a.fell() {
 		a.crowd.count(samples, now)
 	}
@@ -81,7 +81,7 @@ func (a *arrivals) countCrowd(samples []sample, now time.Time) {
 // isAlarming reports whether missing traffic is more than a notice: a crowd has gone, or a check or probe fails too.
 func (a *arrivals) isAlarming(servers []*server, now time.Time) bool {
 	fails := func(s *server) bool { return s.down() || s.serving() && s.failures > 0 && s.everPassed }
-	return a.crowd.isSteady() && (a.stopped(now) || a.halved) || slices.ContainsFunc(servers, fails)
+	return a.crowd.isSteady() && a.stopped(now) || a.halved || slices.ContainsFunc(servers, fails)
 }
 
 func lastServedClient(samples []sample) netip.Addr {

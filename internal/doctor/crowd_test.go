@@ -4,6 +4,7 @@ import (
 	"flag"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -43,6 +44,49 @@ func TestOnlyACrowdIsMissed(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestCrowdBesideJobs has two jobs that each open twice as many connections as the crowd.
+func TestCrowdBesideJobs(t *testing.T) {
+	t.Parallel()
+
+	page := each(anywhere(isAnswered))
+	for name, row := range map[string]struct {
+		after float64 // the crowd's visits a second
+		want  []string
+	}{
+		"the jobs end":           {4, nil},
+		"the crowd goes as well": {1, []string{"warning traffic_fell"}},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			v := newVisitors(t, dr())
+			v.clients = 40
+			v.jobs = 80
+			v.come(20, 11*time.Minute, page)
+
+			v.jobs = 0
+			if diff := cmp.Diff(row.want, v.come(row.after, 3*time.Minute, page)); diff != "" {
+				t.Errorf("%s (-want +got):\n%s", name, diff)
+			}
+		})
+	}
+}
+
+func TestTrickleEndsNoWarning(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		page := each(anywhere(isAnswered))
+		v := newVisitors(t, dr())
+		v.come(5, 11*time.Minute, page)
+
+		if changes := v.come(0.1, 5*time.Minute, page); len(changes) == 0 || slices.Contains(changes, "ok") {
+			t.Errorf("got %q, want a warning that lasts", changes)
+		}
+		if v.come(5, 10*time.Second, page); len(v.latest) > 0 {
+			t.Errorf("after the crowd has returned: %s", wordsOf(v.latest))
+		}
+	})
 }
 
 func TestLessTrafficBesideAFailingCheck(t *testing.T) {

@@ -37,6 +37,7 @@ type visitors struct {
 	t       *testing.T
 	watch   *Watch
 	clients int
+	jobs    int // percent of the visits, which come from two other clients
 
 	// What the polls have shown since the last call of come, without notices.
 	words  []string // each problem's level, code and servers, when they changed
@@ -66,6 +67,10 @@ func (v *visitors) come(rate float64, d time.Duration, draw func() visit) []stri
 func (v *visitors) open(connections visit, at time.Time) {
 	service := &v.Services[0]
 	client := netip.AddrFrom4([4]byte{203, 0, 113, byte(1 + v.IntN(v.clients))})
+	if v.jobs > 0 && v.IntN(100) < v.jobs {
+		client = netip.AddrFrom4([4]byte{203, 0, 113, byte(250 + v.IntN(2))})
+	}
+
 	for i, connection := range connections {
 		v.turn++
 		server := v.turn % len(service.Destinations)

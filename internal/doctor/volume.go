@@ -15,7 +15,8 @@ const (
 )
 
 // countVolume notes the new connections of a server's service. Silence is another finding, and the
-// end of a flood is none, so a new past begins after both.
+// end of a flood is none, so a new past begins after both. A crowd keeps its past, or the first client to get through
+// would end the warning.
 func (a *arrivals) countVolume(s *server, now time.Time) {
 	var checks []netip.AddrPort
 	halfOpen, entries := 0, 0
@@ -28,7 +29,8 @@ func (a *arrivals) countVolume(s *server, now time.Time) {
 	a.opened.count(s.service.Stats.Conns, checks)
 
 	paused := now.Sub(a.last) >= leastSilence && a.volume.fellAt.IsZero()
-	if a.steady.IsZero() || paused || a.stopped(now) || 5*halfOpen > entries {
+	wasSilent := (paused || a.stopped(now)) && !a.crowd.isSteady()
+	if a.steady.IsZero() || wasSilent || 5*halfOpen > entries {
 		a.volume = volume{}
 		a.packetVolume = volume{}
 		return
