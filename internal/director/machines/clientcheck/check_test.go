@@ -356,3 +356,27 @@ func TestRepliesFromAnotherAddress(t *testing.T) {
 		})
 	}
 }
+
+func TestOnePassEndsNoConfirmedFailure(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m := newModel(t, 9)
+		m.rounds(2)
+		m.fault = when(checker.WrongStatus, toSecond)
+		m.rounds(1)
+
+		requests := 0
+		m.fault = when(checker.WrongStatus, func(t trip) bool {
+			if toSecond(t) {
+				requests++
+			}
+			return toSecond(t) && requests%provingPasses == 0
+		})
+
+		for round := range 5 {
+			m.rounds(1)
+			if got, want := m.failures(), "m9 routed 2 status;"; got != want {
+				t.Errorf("round %d: got %q, want %q", round, got, want)
+			}
+		}
+	})
+}

@@ -212,13 +212,13 @@ func (r *round) walk(ctx context.Context, m *Sender, byRouter bool, least int) (
 }
 
 // repeats returns how many requests a way needs to confirm or to end its failures, and when they
-// are due. A failure that has been confirmed needs one request in each round.
+// are due. A failure that has been confirmed needs one request in each round, and more as long as they pass.
 func (r *round) repeats(w way, began time.Time) (n int, due time.Time) {
 	for _, f := range r.tally.failing(w) {
 		if !f.confirmed() {
 			n = 2 * min(goal, len(r.Servers))
 			due = f.Since.Add(confirmAfter)
-		} else if f.last.Before(began) {
+		} else if f.last.Before(began) || f.passes > 0 {
 			n = max(n, min(goal, len(r.Servers)))
 		}
 	}

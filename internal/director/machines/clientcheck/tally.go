@@ -20,6 +20,9 @@ const (
 	// blindPasses is how many passes in a row end a failure if the connection table shows no
 	// servers: two for each of three.
 	blindPasses = 6
+	// provingPasses is how many passes in a row end a server's confirmed failure. An error that hits requests at random
+	// lets some pass.
+	provingPasses = 3
 )
 
 // A way is a sender and its route.
@@ -163,7 +166,10 @@ func (t *tally) pass(o *outcome) {
 		sameServer := o.server.IsValid() && at.server == o.server
 		switch {
 		case sameServer && (at.way == o.way || f.Stage.Responded()):
-			delete(t.failures, at)
+			f.passes++
+			if !f.confirmed() || f.passes >= provingPasses {
+				delete(t.failures, at)
+			}
 		case at.way == o.way && !at.server.IsValid():
 			f.passes++
 			if o.server.IsValid() || f.passes >= blindPasses {
