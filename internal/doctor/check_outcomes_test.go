@@ -95,7 +95,6 @@ func TestSampledOutcomes(t *testing.T) {
 	status503 := sides(request(0), answer("503"))
 	status400 := sides(request(0), answer("400"))
 	isGreeted := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 80, Greeted: true}, unseen)
-	logsIn := sides(request(300, greeted, opening("\x4c\x00\x00\x01")), unseen)
 	isBlocked := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 300, Greeted: true}, answer("", opening(mysqlError)))
 	afterALogin := func(e exchange) pattern {
 		return func(n int) (exchange, byte) {

@@ -168,6 +168,9 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 	switch {
 	case v.isOnlyGreeted(h) && v.regular && v.outcome == silent: // its login does not arrive
 		v.outcome = waiting
+	case v.isOnlyGreeted(h) && v.regular && (client.FIN || client.RST): // with DR, the greeting may be an error
+		v.outcome = undecided
+		v.suspicion = cutOff
 	case v.isOnlyGreeted(h), v.isJunk(h):
 		v.outcome = undecided
 	case v.outcome == rejected && s.service.Flags&lvs.ProxyProtocol == 0: // some requests are simply bad

@@ -18,6 +18,8 @@ var (
 	hangsBehindTLS = leavesAfter(2*time.Second, lasts(0, sides(overTLS(200, 1800, fin), unseen)))
 	keptAlive      = lasts(0, sides(overTLS(200, 2005), unseen))
 	isCutOff       = lasts(0, sides(request(9000), answer("200", rst)))
+	logsIn         = lasts(0, sides(request(300, fin, greeted, opening("\x4c\x00\x00\x01")), unseen))
+	skipsLogin     = lasts(0, sides(lvs.Side{SYNs: 1, ACK: true, FIN: true, Acked: 70, Greeted: true}, unseen))
 	notFound       = sides(request(0), answer("404"))
 )
 
@@ -36,6 +38,8 @@ func TestServerBesideItsSiblings(t *testing.T) {
 		{"one client's habit with hashing", func(v *visitors) { sticky(v); v.clients = 1 }, each(anywhere(pageOverTLS)), each(atSecond(hangsBehindTLS, pageOverTLS)), nil},
 		{"the only client suffers", func(v *visitors) { v.clients = 1 }, each(page), each(atSecond(isWaiting, isAnswered)), []string{"warning clients_stalled 192.0.2.12"}},
 		{"a server resets its downloads", nil, each(page), each(atSecond(isCutOff, isAnswered)), []string{"warning clients_cut_off 192.0.2.12"}},
+		{"one MySQL server allows no client", nil, each(anywhere(logsIn)), each(atSecond(skipsLogin, logsIn)), []string{"warning clients_cut_off 192.0.2.12"}},
+		{"monitors read the greetings", nil, each(anywhere(logsIn)), each(anywhere(skipsLogin)), nil},
 		{"all servers close with a reset", nil, each(page), each(anywhere(isCutOff)), nil},
 		{"only one server keeps connections alive", nil, each(anywhere(pageOverTLS)), each(atSecond(keptAlive, pageOverTLS)), nil},
 		{"all clients pause before they leave", nil, each(anywhere(pageOverTLS)), each(anywhere(hangsBehindTLS)), nil},
