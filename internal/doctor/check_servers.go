@@ -3,6 +3,7 @@ package doctor
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"strconv"
@@ -24,8 +25,11 @@ func checkServers(f *Facts) (problems []status.Problem) {
 		values := status.Values{}
 		code := f.probedCause(s)
 		if code == "" && s.serving() {
-			code = f.inferredCause(s, values)
+			code = f.steadyCause(s, values)
+		} else {
+			s.inferred = inference{}
 		}
+
 		if slices.Contains(needClients, code) || code == problem.ServerUnreachable && f.watched { // lc avoids it after one stuck client
 			code = f.weigh(code, s, values)
 		}
@@ -165,6 +169,30 @@ func (f *Facts) stuck(s *server) []handshake { return s.far.stuck(f.At, s.since)
 // probedAfter reports whether the last probe was sent after one of the handshakes had begun.
 func (s *server) probedAfter(handshakes []handshake) bool {
 	return slices.ContainsFunc(handshakes, func(h handshake) bool { return s.probed.at.After(h.first) })
+}
+
+// An inference is a result of inferredCause.
+type inference struct {
+	code   status.Code
+	values status.Values
+}
+
+// steadyCause is inferredCause, but keeps a cause while the server's handshakes go on failing. If only some clients
+// fail, each served one would otherwise end it for a moment.
+func (f *Facts) steadyCause(s *server, values status.Values) status.Code {
+	if code := f.inferredCause(s, values); code != "" {
+		s.inferred = inference{code, maps.Clone(values)}
+		return code
+	}
+
+	t := tallyOf(f.sampled[s])
+	someStuck := t.outnumbers(s.background) && t.commonest()[0].outcome == stuck
+	if !f.hung(s) && !someStuck {
+		s.inferred = inference{}
+	}
+
+	maps.Copy(values, s.inferred.values)
+	return s.inferred.code
 }
 
 // inferredCause returns the cause of stuck handshakes at a server whose probes show nothing wrong, or "".

@@ -58,7 +58,7 @@ func (f *Facts) stillHolds(s *server, fresh *finding) bool {
 	}
 
 	t := tallyOf(f.samplesOf(servers))
-	return t.suggestsFault() && chanceOfFailures(len(t.failures), len(t.failures)+len(t.served), s.background) < often
+	return t.outnumbers(s.background)
 }
 
 // nextFinding returns a server's finding after this poll. fresh is what its current samples show, or nil.

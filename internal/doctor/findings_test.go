@@ -5,6 +5,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 )
@@ -63,16 +65,35 @@ func TestNextProblemOfTheSameClientsNeedNotWait(t *testing.T) {
 	}
 }
 
-func TestSameProblemAtASiblingNeedNotWait(t *testing.T) {
-	at := func(service, server string) []status.Problem {
-		values := status.Values{"service": service, "address": server, "server": server}
-		return []status.Problem{problem.Describe(problem.ServerNoReturnRoute, time.Time{}, values)}
-	}
-
-	for service, want := range map[string]int{"192.0.2.100:80": 1, "192.0.2.100:443": 0} {
-		w := Watch{reported: at("192.0.2.100:80", "192.0.2.11")}
-		if got := w.lasting(time.Now(), at(service, "192.0.2.12")); len(got) != want {
-			t.Errorf("%s: got %v, want %d problems", service, got, want)
+// TestCauseOutlastsAServedClient: the servers have no route back to most clients.
+func TestCauseOutlastsAServedClient(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := dr()
+		w := s.watch()
+		setRoutes := func(lost bool) {
+			for _, m := range s.machines {
+				m.noRouteBack = lost
+			}
 		}
-	}
+		traffic := func(p pattern) func(*site) {
+			return func(s *site) {
+				from(farAway)(s)
+				sampling(6, p)(s)
+			}
+		}
+
+		run(t, w, s, traffic(always(isServed)), 5*time.Second, false)
+		setRoutes(true)
+		run(t, w, s, traffic(always(isStuck)), 10*time.Second, false)
+
+		setRoutes(false)
+		want := []string{"server_no_return_route 192.0.2.13", "server_no_return_route 192.0.2.12", "server_no_return_route 192.0.2.11"}
+		mostStuck := func(n int) (exchange, byte) { return []exchange{isServed, isStuck, isStuck, isStuck}[n%4], 10 }
+		if _, last := run(t, w, s, traffic(mostStuck), 5*time.Second, false); !cmp.Equal(want, last) {
+			t.Errorf("while some clients fail: got %q, want %q", last, want)
+		}
+		if _, last := run(t, w, s, traffic(always(isServed)), 12*time.Second, false); len(last) > 0 {
+			t.Errorf("after the repair: got %q", last)
+		}
+	})
 }

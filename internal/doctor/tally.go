@@ -80,6 +80,11 @@ func (t *tally) suggestsFault() bool {
 	return len(t.failures) >= leastFailures && !t.recovered() && !t.isClientsOwnDoing()
 }
 
+// outnumbers reports whether more connections fail than a usual share explains. It takes less than failing does.
+func (t *tally) outnumbers(usual float64) bool {
+	return t.suggestsFault() && chanceOfFailures(len(t.failures), len(t.failures)+len(t.served), usual) < often
+}
+
 func (t *tally) all(is func(sample) bool) bool {
 	return !slices.ContainsFunc(t.failures, func(v sample) bool { return !is(v) })
 }

@@ -31,6 +31,7 @@ type history struct {
 	servedAt    time.Time // the last packet of a connection whose handshake has finished
 	openedAt    time.Time // the start of the last sampled connection whose handshake has finished
 	clientsFail bool      // several clients have failed since its probes began to fail
+	inferred    inference // why its handshakes are stuck
 
 	finding    *finding // what its samples have shown, until they show that it is over
 	background float64  // that of its last sample before the finding

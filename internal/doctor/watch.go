@@ -259,8 +259,7 @@ func (w *Watch) recallTraffic(f *Facts, noProbes bool) {
 }
 
 // lasting sets the problems' start times, and returns the problems that have lasted long enough. One that
-// takes over from another problem of the same clients, or from the same problem at a sibling, need not wait. The verdict
-// would otherwise be green in between.
+// takes over from another problem of the same clients need not wait, or the verdict would be green in between.
 func (w *Watch) lasting(now time.Time, problems []status.Problem) (kept []status.Problem) {
 	since := map[[2]string]time.Time{}
 	for _, p := range problems {
@@ -268,10 +267,7 @@ func (w *Watch) lasting(now time.Time, problems []status.Problem) (kept []status
 		since[id] = cmp.Or(w.since[id], now)
 		p.Since = since[id]
 
-		takesOver := func(old status.Problem) bool {
-			atSibling := problem.FailsClients(p.Code) && old.Code == p.Code && old.Values["service"] == p.Values["service"]
-			return atSibling || problem.FailSameClients(&old, &p)
-		}
+		takesOver := func(old status.Problem) bool { return problem.FailSameClients(&old, &p) }
 		if sleep.Elapsed(p.Since, now, holds[p.Code]) || slices.ContainsFunc(w.reported, takesOver) {
 			kept = append(kept, p)
 		}
