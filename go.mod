@@ -2,6 +2,9 @@ module github.com/drover-lvs/drover
 
 go 1.26.0
 
+// OpenSSL accepts a certificate with a negative serial number, so a health check must not fail on one.
+godebug x509negativeserial=1
+
 require (
 	filippo.io/age v1.3.2
 	github.com/anishathalye/porcupine v1.3.1
