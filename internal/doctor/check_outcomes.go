@@ -108,7 +108,7 @@ var outcomeCodes = map[outcome]status.Code{
 // codeOf returns the code for a failed sample of a server.
 func (s *server) codeOf(v sample) status.Code {
 	switch {
-	case v.Protocol == lvs.UDP && v.outcome == denied:
+	case v.outcome == denied && (v.Protocol == lvs.UDP || bansClient(v.Sample)):
 		return problem.ClientsTurnedAway
 	case v.Protocol == lvs.UDP:
 		return problem.UDPUnanswered

@@ -96,6 +96,7 @@ func TestSampledOutcomes(t *testing.T) {
 	status400 := sides(request(0), answer("400"))
 	isGreeted := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 80, Greeted: true}, unseen)
 	isBlocked := sides(lvs.Side{SYNs: 1, ACK: true, Acked: 300, Greeted: true}, answer("", opening(mysqlError)))
+	isBanned := sides(mute, answer("", opening("550 Administ")))
 	afterALogin := func(e exchange) pattern {
 		return func(n int) (exchange, byte) {
 			if n == 0 {
@@ -147,6 +148,8 @@ func TestSampledOutcomes(t *testing.T) {
 		{"MySQL blocks its clients", afterALogin(logsIn), twoClients(always(isBlocked)), 6, idle, "critical clients_turned_away " + allThree},
 		{"MySQL blocks two scanners", afterALogin(isGreeted), twoClients(always(isBlocked)), 6, idle, "notice clients_turned_away " + allThree},
 		{"or two that send junk", afterALogin(sides(request(80, greeted, opening("SSH-2.0")), unseen)), twoClients(always(isBlocked)), 6, idle, "notice clients_turned_away " + allThree},
+		{"a mail server bans its clients", twoClients(always(isGreeted)), twoClients(always(isBanned)), 6, idle, "warning clients_turned_away " + allThree},
+		{"it bans senders of spam", always(isGreeted), newClients(always(isBanned)), 6, idle, ""},
 		{"logins get lost", afterALogin(logsIn), twoClients(always(lasts(0, isGreeted))), 6, idle, "warning clients_stalled " + allThree},
 		{"scanners wait after the greeting", afterALogin(isGreeted), twoClients(always(lasts(0, isGreeted))), 6, idle, ""},
 		{"one server speaks no TLS", always(pageOverTLS), every(3, sides(request(0, opening(hello)), answer("400"))), 6, idle, "critical clients_turned_away 192.0.2.12 192.0.2.12"},

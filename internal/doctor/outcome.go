@@ -27,7 +27,7 @@ const (
 	waiting     // the client still waits for the first byte, as with a long poll
 	rejected    // the server answered with HTTP's 400
 	serverError // the server answered with one of HTTP's 5xx
-	denied      // the server answered with one of HTTP's other 4xx that asks for no login, or with DNS's error
+	denied      // the server answered with one of HTTP's other 4xx that asks for no login, with DNS's error, or with a ban
 	lossy       // it gets through, but lost packets have made it slow
 	turnedAway  // the server's first answer is its protocol's refusal
 	tlsBroken   // it was closed in the TLS handshake, after the server had sent data
@@ -207,6 +207,8 @@ func lossOutcome(s *lvs.Sample, now time.Time) outcome {
 func answerOutcome(s *lvs.Sample) outcome {
 	_, refuses := refusalOf(s)
 	switch status := httpStatus(&s.FromServer); {
+	case bansClient(s):
+		return denied
 	case refuses:
 		return turnedAway
 	case strings.HasPrefix(status, "5"):

@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -121,7 +122,22 @@ func refusalOf(s *lvs.Sample) (refusal phrase, refuses bool) {
 		}
 	}
 
+	if bansClient(s) {
+		quoted := `"` + server.Opening[:len("550")] + `"`
+		return phrase{quoted, quoted}, true
+	}
+
 	return phrase{}, false
+}
+
+// errorGreeting matches the start of an error of SMTP or FTP.
+var errorGreeting = regexp.MustCompile(`^[45]\d\d[ -]`)
+
+// bansClient reports whether a server has greeted with an error that may be meant for this client alone. A healthy mail
+// server treats most of its clients like this, because they send spam.
+func bansClient(s *lvs.Sample) bool {
+	server := &s.FromServer
+	return s.FromClient.FirstFlight == 0 && errorGreeting.MatchString(server.Opening) && !beginsWith(server, refusals...)
 }
 
 // mysqlHeader is the size of the header of a MySQL packet.
