@@ -42,7 +42,7 @@ var clientCheckKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("status_code", "as in url; default: 200-299", (*Builder).readStatus),
 	parse.Row("regex", "as in url", (*Builder).readRegex),
 	parse.Row("regex_no_match", "", func(b *Builder, _ *syntax.Statement) { regex(b).Not = true }),
-	parse.Row("connect_timeout", "for each step, up to 30 s; default: 3 s", func(b *Builder, s *syntax.Statement) {
+	parse.Row("connect_timeout", "for each step, up to 30 s; default: 3 s, and 8 s for smtp", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.OwnTimer(s, time.Millisecond); ok {
 			b.virtual.ClientCheck.Timeout = d
 		}
@@ -84,7 +84,7 @@ func (b *Builder) readClientCheck(s *syntax.Statement) {
 		return
 	}
 
-	c := &ClientCheck{Visit: checker.Visit{URL: s.Values()[0], Timeout: checker.VisitTimeout}, Delay: clientCheckDelay}
+	c := &ClientCheck{Visit: checker.NewVisit(s.Values()[0]), Delay: clientCheckDelay}
 	b.virtual.ClientCheck = c
 
 	if s.HasBlock && !b.readClientOptions(s, c) {

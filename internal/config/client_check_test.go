@@ -106,7 +106,7 @@ func TestClientCheckOptions(t *testing.T) {
 			t.Fatalf("%s: %v", options, findings)
 		}
 
-		want.Timeout = checker.VisitTimeout
+		want.Timeout = checker.NewVisit(want.URL).Timeout
 		if diff := cmp.Diff(want, got.Visit); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", options, diff)
 		}

@@ -110,6 +110,9 @@ func (w requestWords) sayNoReply() {
 	default:
 		w.set("result", "no reply comes back", "没有收到应答")
 		w.set("fits", "the server may be down, or lack the VIP, a listener or a route back, its program may hang, or a firewall may drop the packets", "服务器可能已宕机，或缺少 VIP、监听程序、回程路由，也可能是程序卡住或防火墙丢弃了报文")
+		if w.scheme == checker.SchemeUDP {
+			w.set("hint", "; if clients are served, check the payload in client_check: the default is random bytes", "；如果客户端访问正常，请检查 client_check 的 payload，默认发送的是随机字节")
+		}
 	}
 }
 
@@ -173,7 +176,11 @@ func (w requestWords) sayRefusal() {
 	}
 
 	switch {
+	case w.scheme == checker.SchemeDNS && code == dnsRefused:
+		w.set("hint", "; if clients are served, give client_check a name and a type that the server has: the default type is SOA", "；如果客户端访问正常，请在 client_check 中写上服务器能解析的域名和 type，默认的 type 是 SOA")
 	case w.scheme != checker.SchemeMySQL:
+	case code == checker.MySQLOffline:
+		w.set("fits", "the server is in offline_mode", "服务器处于 offline_mode")
 	case code == checker.MySQLTooManyConnections:
 		w.set("fits", "the server has reached max_connections", "服务器的连接数已达到 max_connections")
 	case code == checker.MySQLHostNotAllowed:

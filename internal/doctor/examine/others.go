@@ -90,8 +90,8 @@ func sameVIP(a, b status.Values) bool {
 
 // VisitByHand returns the compiled request for a URL that an operator has typed. It has client_check's defaults.
 func VisitByHand(url string) (*checker.Visit, error) {
-	v := &checker.Visit{URL: url, Timeout: checker.VisitTimeout}
-	return v, v.Compile()
+	v := checker.NewVisit(url)
+	return &v, v.Compile()
 }
 
 // AddRequests adds the results of a client's requests. If one was demanded, and has neither passed nor failed, the

@@ -73,8 +73,8 @@ func suggestCheck(v *config.VirtualServer) []string {
 	}
 
 	for _, d := range append(drafts, draftOfPort(service.Addr.Port())) {
-		visit := &checker.Visit{URL: d.url(service.Addr), Timeout: checker.VisitTimeout}
-		if visit.Compile() == nil && config.Speaks(visit, service.Protocol) {
+		visit := checker.NewVisit(d.url(service.Addr))
+		if visit.Compile() == nil && config.Speaks(&visit, service.Protocol) {
 			return d.lines(visit.URL)
 		}
 	}

@@ -71,6 +71,19 @@ const (
 	longestHostName     = 255
 )
 
+// smtpTimeout is the default for SMTP. Postfix's postscreen holds back its greeting for 6 s.
+const smtpTimeout = 8 * time.Second
+
+// NewVisit returns a visit with the defaults for its URL. It is not yet compiled.
+func NewVisit(url string) Visit {
+	v := Visit{URL: url, Timeout: VisitTimeout}
+	if v.Scheme() == SchemeSMTP {
+		v.Timeout = smtpTimeout
+	}
+
+	return v
+}
+
 // Compile checks the settings, and must be called before Run and RunUDP.
 func (v *Visit) Compile() error {
 	for _, step := range []func() error{v.compileURL, v.compileOptions, v.compileCA, v.compileDatagram} {

@@ -12,11 +12,12 @@ const (
 	MySQLTooManyConnections = 1040
 	MySQLHostBlocked        = 1129 // after max_connect_errors
 	MySQLHostNotAllowed     = 1130 // no account is for the client's address
+	MySQLOffline            = 3032 // offline_mode, with which Group Replication fences a member
 )
 
 // mysqlOutages are the errors with which a server refuses every login: it is full, is out of memory, is a node of Galera
-// that is not ready, shuts down, or can't start a thread. Other errors concern only the visit's user.
-var mysqlOutages = []int{MySQLTooManyConnections, 1041, 1047, 1053, 1135}
+// that is not ready, shuts down, can't start a thread, or is offline. Other errors concern only the visit's user.
+var mysqlOutages = []int{MySQLTooManyConnections, 1041, 1047, 1053, 1135, MySQLOffline}
 
 // leastMySQLTimeout keeps a visit from giving up while a healthy server's greeting is on its way.
 const leastMySQLTimeout = time.Second

@@ -1,10 +1,12 @@
 package checker
 
 import (
+	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"io"
+	"math/big"
 	"net"
 	"net/netip"
 	"os"
@@ -89,6 +91,7 @@ func TestVisitsOverTCP(t *testing.T) {
 		"access is denied":  {Visit{URL: "mysql://a"}, says(greeting + "\x03\x00\x00\x02\xff\x15\x04"), Progress{Stage: Passed}},
 		"MySQL is full":     {Visit{URL: "mysql://a"}, says(greeting + "\x03\x00\x00\x02\xff\x10\x04"), Progress{Stage: WrongStatus, Status: 1040}},
 		"MySQL shuts down":  {Visit{URL: "mysql://a"}, says(greeting + "\x03\x00\x00\x02\xff\x1d\x04"), Progress{Stage: WrongStatus, Status: 1053}},
+		"MySQL is offline":  {Visit{URL: "mysql://a"}, says(greeting + "\x03\x00\x00\x02\xff\xd8\x0b"), Progress{Stage: WrongStatus, Status: 3032}},
 		"MySQL only greets": {Visit{URL: "mysql://a"}, onlyGreets, Progress{Stage: Closed}},
 		"a foreign host":    {Visit{URL: "mysql://a"}, says("\x03\x00\x00\x00\xff\x6a\x04"), Progress{Stage: WrongStatus, Status: 1130}},
 		"a bare error":      {Visit{URL: "mysql://a"}, says("\x02\x00\x00\x00\xff\x6a"), Progress{Stage: WrongStatus}},
@@ -158,6 +161,34 @@ func TestHandshakeNeedsNoClientCertificate(t *testing.T) {
 				t.Errorf("%s by %s: got %+v", url, tls.VersionName(version), got)
 			}
 		}
+	}
+}
+
+// TestNegativeSerialNumberPasses depends on the godebug line in go.mod.
+func TestNegativeSerialNumberPasses(t *testing.T) {
+	t.Parallel()
+
+	certificate, key := selfsigned.PEM(&x509.Certificate{SerialNumber: big.NewInt(0x7a7b7c7d)})
+	pair := must.Get(tls.X509KeyPair(certificate, key))
+
+	// Go refuses to make such a certificate. The edit spoils its signature, which the visit does not verify.
+	der := pair.Certificate[0]
+	der[bytes.Index(der, []byte{0x7a, 0x7b, 0x7c, 0x7d})] |= 0x80
+
+	config := &tls.Config{Certificates: []tls.Certificate{pair}}
+	server := serveTCP(t, func(c net.Conn) { silent(tls.Server(c, config)) })
+	if got := visitTCP(t, Visit{URL: "tls://a"}, server); got.Stage != Passed {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestVisitOutwaitsPostscreen(t *testing.T) {
+	const greetWait = 6 * time.Second
+	if got := NewVisit("smtp://a").Timeout; got <= greetWait {
+		t.Errorf("SMTP waits %v", got)
+	}
+	if got := NewVisit("http://a/").Timeout; got != VisitTimeout {
+		t.Errorf("HTTP waits %v", got)
 	}
 }
 
