@@ -70,15 +70,19 @@ func datagramOutcome(s *lvs.Sample, now time.Time) outcome {
 	askedFor := client.SentAt.Sub(s.Began)
 	_, refuses := refusalOf(s)
 	direct := !s.Forwarding.Translates()
+	numbered := slices.Contains(numberedUDP, s.Virtual.Port())
+	young := now.Sub(s.Began) < answerTime
 
 	switch {
 	case refuses:
 		return denied
-	case repliesAreLost(s):
+	case numbered && young: // its client may yet ask again
+		return undecided
+	case numbered && repliesAreLost(s):
 		return unanswered
 	case s.FromServer.Packets > 0:
 		return served
-	case now.Sub(s.Began) < answerTime, direct && !slices.Contains(numberedUDP, s.Virtual.Port()):
+	case young, direct && !numbered:
 		return undecided
 	case askedFor >= answerTime, askedFor >= leastWait && (!direct || client.Repeats > 1):
 		return unanswered
@@ -89,12 +93,12 @@ func datagramOutcome(s *lvs.Sample, now time.Time) outcome {
 	return waiting
 }
 
-// repliesAreLost reports whether a UDP client keeps repeating a numbered question, although the server answers each one
+// repliesAreLost reports whether a UDP client keeps repeating its question, although the server answers each one
 // at once. A slow server's answers come long after the repeats.
 func repliesAreLost(s *lvs.Sample) bool {
 	const atOnce = 200 * time.Millisecond
 	client, server := &s.FromClient, &s.FromServer
-	keepsAsking := slices.Contains(numberedUDP, s.Virtual.Port()) && client.Repeats > 1 && client.SentAt.Sub(s.Began) >= leastWait
+	keepsAsking := client.Repeats > 1 && client.SentAt.Sub(s.Began) >= leastWait
 
 	return keepsAsking && server.Packets >= client.Packets && server.LastAt.Sub(client.SentAt) < atOnce
 }
