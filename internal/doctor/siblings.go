@@ -121,9 +121,12 @@ func (s *server) singleOut(own, all []sample, usual uint32, now time.Time) {
 	if size := usualAnswer(own); size > 0 { // its certificate may be shorter than the others'
 		usual = min(usual, size)
 	}
+	if !stoodOut { // later, only its broken answers may be left to go by
+		s.wholeAnswer = usual
+	}
 
 	isSuspect := func(v sample) bool {
-		return v.hasSuspicion() && (v.suspicion != silent || v.FromClient.Acked+leastAnswer < usual)
+		return v.hasSuspicion() && (v.suspicion != silent || v.FromClient.Acked+leastAnswer < s.wholeAnswer)
 	}
 
 	// A younger sample may yet fall silent.

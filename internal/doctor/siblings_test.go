@@ -27,6 +27,16 @@ func TestServerBesideItsSiblings(t *testing.T) {
 	page := anywhere(isAnswered)
 	sticky := func(v *visitors) { v.Services[0].Scheduler = "sh" }
 	twoServers := func(v *visitors) { v.Services[0].Destinations = v.Services[0].Destinations[:2] }
+
+	clients := 0
+	hangsOrLeaves := func(began time.Time) (client, server lvs.Side) {
+		clients++
+		if clients > 60 && clients%20 == 0 {
+			return lasts(0, sides(overTLS(200, 1800, fin), unseen))(began)
+		}
+		return hangsBehindTLS(began)
+	}
+
 	for _, row := range []struct {
 		name          string
 		setUp         func(*visitors)
@@ -34,7 +44,8 @@ func TestServerBesideItsSiblings(t *testing.T) {
 		want          []string
 	}{
 		{"the application hangs behind TLS", nil, each(anywhere(pageOverTLS)), each(atSecond(hangsBehindTLS, pageOverTLS)), []string{"warning clients_stalled 192.0.2.12"}},
-		{"the same with hashing", sticky, each(anywhere(pageOverTLS)), each(atSecond(hangsBehindTLS, pageOverTLS)), []string{"warning clients_stalled 192.0.2.12"}},
+		{"some of its clients leave at once", nil, each(anywhere(pageOverTLS)), each(atSecond(hangsOrLeaves, pageOverTLS)), []string{"warning clients_stalled 192.0.2.12"}},
+		{"it hangs, with hashing", sticky, each(anywhere(pageOverTLS)), each(atSecond(hangsBehindTLS, pageOverTLS)), []string{"warning clients_stalled 192.0.2.12"}},
 		{"one client's habit with hashing", func(v *visitors) { sticky(v); v.clients = 1 }, each(anywhere(pageOverTLS)), each(atSecond(hangsBehindTLS, pageOverTLS)), nil},
 		{"the only client suffers", func(v *visitors) { v.clients = 1 }, each(page), each(atSecond(isWaiting, isAnswered)), []string{"warning clients_stalled 192.0.2.12"}},
 		{"a server resets its downloads", nil, each(page), each(atSecond(isCutOff, isAnswered)), []string{"warning clients_cut_off 192.0.2.12"}},

@@ -33,9 +33,10 @@ type history struct {
 	clientsFail bool      // several clients have failed since its probes began to fail
 	inferred    inference // why its handshakes are stuck
 
-	finding    *finding // what its samples have shown, until they show that it is over
-	background float64  // that of its last sample before the finding
-	standsOut  bool     // its samples differed from its siblings' at the last poll
+	finding     *finding // what its samples have shown, until they show that it is over
+	background  float64  // that of its last sample before the finding
+	wholeAnswer uint32   // how many bytes its clients used to get, before it stood out
+	standsOut   bool     // its samples differed from its siblings' at the last poll
 
 	replies            uint64    // the counter of packets from the server
 	quietFrom, quietTo time.Time // the latest period without such a packet
