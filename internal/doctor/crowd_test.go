@@ -83,7 +83,11 @@ func TestTrickleEndsNoWarning(t *testing.T) {
 		if changes := v.come(0.1, 5*time.Minute, page); len(changes) == 0 || slices.Contains(changes, "ok") {
 			t.Errorf("got %q, want a warning that lasts", changes)
 		}
-		if v.come(5, 10*time.Second, page); len(v.latest) > 0 {
+
+		if changes := slices.Concat(v.come(6, 4*time.Second, page), v.come(0.1, 20*time.Second, page)); slices.Contains(changes, "ok") {
+			t.Errorf("after a burst: %q", changes)
+		}
+		if v.come(5, 15*time.Second, page); len(v.latest) > 0 {
 			t.Errorf("after the crowd has returned: %s", wordsOf(v.latest))
 		}
 	})

@@ -110,14 +110,20 @@ func (v *volume) count(conns uint64, now time.Time) {
 
 	latest, _ := v.before(now.Add(-readingGap))
 	v.rate = middle.rateTo(current)
-	switch lasted := min(max(v.fellAt.Sub(v.began), time.Minute), volumeMemory); {
-	case latest.rateTo(current) > v.usual()*4/5, !v.fellAt.IsZero() && now.Sub(v.fellAt) >= lasted:
-		if !v.fellAt.IsZero() {
-			v.learn(v.rate, now)
+	flows := latest.rateTo(current) > v.usual()*4/5
+
+	if v.fellAt.IsZero() {
+		if !flows && hasFallen(v.usual(), v.rate, now.Sub(middle.at)) {
+			v.fellAt = now
 		}
+		return
+	}
+
+	recovered := flows && 2*v.rate > v.usual() // a full table lets bursts through
+	lasted := min(max(v.fellAt.Sub(v.began), time.Minute), volumeMemory)
+	if recovered || now.Sub(v.fellAt) >= lasted {
+		v.learn(v.rate, now)
 		v.fellAt = time.Time{}
-	case v.fellAt.IsZero() && hasFallen(v.usual(), v.rate, now.Sub(middle.at)):
-		v.fellAt = now
 	}
 }
 
