@@ -20,11 +20,16 @@ const (
 	leastTLSFinish = 48 // after its hello; an alert is shorter
 )
 
+// usualTLSFinish is the most that a client sends after its hello in a handshake with X25519, without a certificate.
+const usualTLSFinish = 93
+
 const dnsPort = 53
 
 var (
 	// greetingPorts are the ports of FTP, SSH, SMTP, POP3, IMAP, submission and MySQL, whose servers speak first.
 	greetingPorts = []uint16{21, 22, 25, 110, 143, 587, 3306}
+	// greetingTLSPorts are the ports of SMTP, IMAP and POP3 over TLS.
+	greetingTLSPorts = []uint16{465, 993, 995}
 	// answeredUDP are the ports of UDP services whose clients need replies: DNS, NTP, SNMP, QUIC, IKE,
 	// OpenVPN, RADIUS, STUN and SIP.
 	answeredUDP = []uint16{dnsPort, 123, 161, 443, 500, 1194, 1812, 1813, 3478, 4500, 5060}
@@ -88,6 +93,13 @@ func needsAnswer(s *lvs.Sample) bool { return languageOf(s) != 0 }
 // inTLSHandshake reports whether a client has begun a TLS handshake, and has not finished it.
 func inTLSHandshake(client *lvs.Side) bool {
 	return beginsWith(client, tlsHandshake) && (client.Acked == 0 || client.Bytes-client.FirstFlight < leastTLSFinish)
+}
+
+// isSpareTLS reports whether a client has finished its TLS handshake, has asked nothing, and expects no greeting.
+func isSpareTLS(s *lvs.Sample) bool {
+	client := &s.FromClient
+	return beginsWith(client, tlsHandshake) && !inTLSHandshake(client) && client.Bytes-client.FirstFlight <= usualTLSFinish &&
+		!slices.Contains(greetingTLSPorts, s.Virtual.Port())
 }
 
 // httpStatus returns the status of a server's HTTP response, or "".

@@ -171,7 +171,7 @@ func (s *server) weigh(v sample, known clientHistory, h traits) sample {
 	case v.isOnlyGreeted(h) && v.regular && (client.FIN || client.RST): // with DR, the greeting may be an error
 		v.outcome = undecided
 		v.suspicion = cutOff
-	case v.isOnlyGreeted(h), v.isJunk(h):
+	case v.isOnlyGreeted(h), v.isJunk(h), v.outcome == silent && isSpareTLS(v.Sample):
 		v.outcome = undecided
 	case v.outcome == rejected && s.service.Flags&lvs.ProxyProtocol == 0: // some requests are simply bad
 		v.outcome = denied

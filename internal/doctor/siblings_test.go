@@ -52,6 +52,7 @@ func TestServerBesideItsSiblings(t *testing.T) {
 		{"one MySQL server allows no client", nil, each(anywhere(logsIn)), each(atSecond(skipsLogin, logsIn)), []string{"warning clients_cut_off 192.0.2.12"}},
 		{"monitors read the greetings", nil, each(anywhere(logsIn)), each(anywhere(skipsLogin)), nil},
 		{"all servers close with a reset", nil, each(page), each(anywhere(isCutOff)), nil},
+		{"one server gets all spare connections", nil, each(anywhere(pageOverTLS)), each(atSecond(lasts(0, sides(overTLS(64, 1800), unseen)), pageOverTLS)), nil},
 		{"only one server keeps connections alive", nil, each(anywhere(pageOverTLS)), each(atSecond(keptAlive, pageOverTLS)), nil},
 		{"all clients pause before they leave", nil, each(anywhere(pageOverTLS)), each(anywhere(hangsBehindTLS)), nil},
 		{"each page has a long poll", twoServers, each(page), each(page, anywhere(isWaiting)), nil},
