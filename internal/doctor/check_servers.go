@@ -120,8 +120,10 @@ func (f *Facts) outage(s *server) status.Code {
 			isRecent := !f.watched || c.At.After(s.failing.Add(c.Took))
 			return c.Up && c.Failures == 0 && isRecent
 		}
-		if !s.health.Alive ||
-			slices.ContainsFunc(s.health.Checks, func(c status.CheckStatus) bool { return !passedSince(c) }) {
+		isDoubted := slices.ContainsFunc(s.health.Checks, func(c status.CheckStatus) bool { return !passedSince(c) })
+
+		// A problem that clients have confirmed stays while the check retries.
+		if !s.health.Alive || isDoubted && !s.clientsFail {
 			return ""
 		}
 	}

@@ -71,7 +71,7 @@ func (f *Facts) nextFinding(s *server, fresh *finding) *finding {
 	t := tallyOf(f.sampled[s])
 	noneServed := !slices.ContainsFunc(f.sampled[s], func(v sample) bool { return v.outcome == served })
 	switch {
-	case !s.judgedBySamples():
+	case !s.serving(): // a failing check is not enough: the verdict would be green during its retries
 		return nil
 	case fresh != nil, len(t.failures) > 0 && noneServed:
 		old.failingAt = f.At

@@ -97,3 +97,28 @@ func TestCauseOutlastsAServedClient(t *testing.T) {
 		}
 	})
 }
+
+func TestProblemStaysWhileACheckRetries(t *testing.T) {
+	for name, row := range map[string]struct {
+		fault   func(*site)
+		traffic func(*site)
+		want    string
+	}{
+		"found by samples": {idle, sampling(6, every(3, isClosed)), "clients_closed 192.0.2.12"},
+		"found by probes":  {func(s *site) { s.machines[1].off = true }, from(farAway), "server_unreachable 192.0.2.12"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := dr()
+			w := s.watch()
+			run(t, w, s, sampling(6, always(isServed)), 5*time.Second, false)
+			row.fault(s)
+			run(t, w, s, row.traffic, 10*time.Second, false)
+
+			retrying := status.ServerStatus{Address: s.Services[0].Destinations[1].Addr, Forwarding: "Route", Alive: true, Checks: []status.CheckStatus{{Up: true, Failures: 1}}}
+			s.Pools = []status.VirtualStatus{{Service: []string{"tcp/" + vip.String()}, Servers: []status.ServerStatus{retrying}}}
+			if _, last := run(t, w, s, row.traffic, 3*time.Second, false); !cmp.Equal([]string{row.want}, last) {
+				t.Errorf("%s: got %q, want %q", name, last, row.want)
+			}
+		})
+	}
+}
