@@ -27,6 +27,7 @@ func TestVisit(t *testing.T) {
 		"in chunks":             {chunked + "0\r\n\r\n", true, Passed, 200},
 		"up to the end":         {"HTTP/1.0 200 OK\r\n\r\nhello", false, Passed, 200},
 		"after early hints":     {"HTTP/1.1 103 Hints\r\n\r\n" + ok + "hello", false, Passed, 200},
+		"longer than a head":    {"HTTP/1.0 200 OK\r\n\r\n" + strings.Repeat(" ", maxHead) + "hello", false, Passed, 200},
 		"other text":            {ok + "sorry", false, WrongText, 200},
 		"no body":               {"HTTP/1.1 204 None\r\n\r\n", true, WrongText, 204},
 		"an error":              {"HTTP/1.1 500 Oops\r\n\r\nhello", false, WrongStatus, 500},
