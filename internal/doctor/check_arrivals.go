@@ -81,7 +81,9 @@ func (a *arrivals) countCrowd(samples []sample, now time.Time) {
 // isAlarming reports whether missing traffic is more than a notice: a crowd has gone, or a check or probe fails too.
 func (a *arrivals) isAlarming(servers []*server, now time.Time) bool {
 	fails := func(s *server) bool { return s.down() || s.serving() && s.failures > 0 && s.everPassed }
-	return a.crowd.isSteady() && a.stopped(now) || a.halved || slices.ContainsFunc(servers, fails)
+	crowdStopped := a.crowd.isSteady() && a.stopped(now)
+
+	return crowdStopped || a.halved || slices.ContainsFunc(servers, fails)
 }
 
 func lastServedClient(samples []sample) netip.Addr {

@@ -22,8 +22,10 @@ type finding struct {
 // so a finding keeps its words while they still fit, and ends only when clients are served again.
 func (f *Facts) steadyFindings(servers []*server) (problems []status.Problem) {
 	fresh := f.findingsOf(servers)
+	shared := f.sharedTally(servers)
+
 	for _, s := range servers {
-		if f.stillHolds(s, fresh[s]) {
+		if f.stillHolds(s, fresh[s], shared) {
 			s.finding.failingAt = f.At
 		} else {
 			s.finding = f.nextFinding(s, fresh[s])
@@ -41,24 +43,32 @@ func (f *Facts) steadyFindings(servers []*server) (problems []status.Problem) {
 	return problems
 }
 
+// sharedTally returns the tally of a service's servers together. It is nil unless at least two of them have failures.
+func (f *Facts) sharedTally(servers []*server) *tally {
+	judged := slices.DeleteFunc(slices.Clone(servers), func(s *server) bool { return !s.judgedBySamples() })
+	if len(f.withFailures(judged)) < 2 {
+		return nil
+	}
+
+	t := tallyOf(f.samplesOf(judged))
+	return &t
+}
+
 // stillHolds reports whether the servers of a finding fail more often than they did before it, although that is too little
 // for a new one. The share of failures swings from poll to poll, and from server to server.
-func (f *Facts) stillHolds(s *server, fresh *finding) bool {
+func (f *Facts) stillHolds(s *server, fresh *finding, shared *tally) bool {
 	old := s.finding
-	if old == nil || !s.judgedBySamples() || fresh != nil && fresh.servers >= min(old.servers, 2) {
+	switch {
+	case old == nil, !s.judgedBySamples():
 		return false
+	case fresh != nil && fresh.servers >= min(old.servers, 2): // the fresh finding covers the old one
+		return false
+	case old.servers > 1:
+		return shared != nil && shared.outnumbers(s.background)
 	}
 
-	servers := []*server{s}
-	if old.servers > 1 {
-		servers = slices.DeleteFunc(slices.Clone(*s.siblings), func(other *server) bool { return !other.judgedBySamples() })
-		if len(f.withFailures(servers)) < 2 {
-			return false
-		}
-	}
-
-	t := tallyOf(f.samplesOf(servers))
-	return t.outnumbers(s.background)
+	own := tallyOf(f.samplesOf([]*server{s}))
+	return own.outnumbers(s.background)
 }
 
 // nextFinding returns a server's finding after this poll. fresh is what its current samples show, or nil.
