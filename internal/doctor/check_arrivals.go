@@ -30,6 +30,7 @@ type arrivals struct {
 	// servedAt is the last packet of a finished handshake, or of another protocol than TCP. The end
 	// of a flood is no finding.
 	servedAt     time.Time
+	openedAt     time.Time  // the start of the last sampled connection whose handshake has finished; zero without samples
 	client       netip.Addr // of the last sampled connection that was served
 	opened       opened
 	volume       volume // of new connections
@@ -117,6 +118,7 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 
 		a := all[name]
 		if s.protocol == lvs.TCP {
+			a.openedAt = later(a.openedAt, s.openedAt)
 			a.servedAt = later(a.servedAt, later(s.history.servedAt, s.openedAt))
 			a.client = cmp.Or(lastServedClient(f.sampled[s]), a.client)
 		} else {

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -120,6 +121,54 @@ func TestArrivals(t *testing.T) {
 				if got := outline(t, w); got != step.want {
 					t.Errorf("%s, step %d: got %q, want %q", name, i, got, step.want)
 				}
+			}
+		})
+	}
+}
+
+// TestWhatClearsARouter: a router has begun to fail its probes, and then the service's counter of packets grows again.
+func TestWhatClearsARouter(t *testing.T) {
+	const withheld = "critical router_withholds 192.0.2.254"
+	sender := netip.MustParseAddr("192.0.2.2")
+	check := from(sender)
+	sampled := func(s *site) {
+		from(farAway)(s)
+		sampling(3, always(isServed))(s)
+	}
+
+	refresh := func(s *site) { // as a packet in either direction does
+		s.conns[slices.IndexFunc(s.conns, func(c *connection) bool { return c.Client.Addr() == farAway })].last = time.Now()
+		check(s)
+	}
+
+	for name, row := range map[string]struct {
+		site         func() *site
+		before, then func(*site)
+		want         string
+	}{
+		"a packet that may be a NAT server's": {nat, sampled, refresh, withheld},
+		"a new connection":                    {nat, sampled, sampled, ""},
+		"a packet that only a client sends":   {dr, sampled, refresh, ""},
+		"a director without samples":          {nat, from(farAway), from(farAway), ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := row.site()
+			withRouter(s)
+			s.SetMachines(&status.Snapshot{Peers: []status.Peer{{Address: sender}}, ClientChecks: make([]status.ClientCheck, 1)})
+
+			w := s.watch()
+			run(t, w, s, row.before, 8*time.Second, false)
+
+			s.router.stale = true
+			run(t, w, s, check, 10*time.Second, false)
+			if got := outline(t, w); got != withheld {
+				t.Fatalf("%s, before the packet: got %q, want %q", name, got, withheld)
+			}
+
+			run(t, w, s, row.then, 3*time.Second, false)
+			run(t, w, s, check, 5*time.Second, false)
+			if got := outline(t, w); got != row.want {
+				t.Errorf("%s: got %q, want %q", name, got, row.want)
 			}
 		})
 	}

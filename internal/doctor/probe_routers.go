@@ -58,7 +58,7 @@ func (f *Facts) deliveries(before map[netip.Addr]*delivery) map[netip.Addr]*deli
 		}
 
 		if a := f.arrivals[s.service.ServiceKey.String()]; a != nil && !a.steady.IsZero() {
-			d.packetAt = later(d.packetAt, a.last)
+			d.packetAt = later(d.packetAt, f.lastArrival(s, a, d))
 			d.stopped = d.stopped || a.stopped(f.At)
 		} else if !f.watched {
 			handshakesArrive := s.service.Stats.Rate.InPPS > 0 && s.halfOpen() > 0
@@ -72,6 +72,18 @@ func (f *Facts) deliveries(before map[netip.Addr]*delivery) map[netip.Addr]*deli
 	}
 
 	return all
+}
+
+// lastArrival returns when a service last got a client's packet. A NAT server's own packet refreshes a client's entry, and the
+// packets of client_check then look like the client's. So only a sampled handshake clears a router that has begun to fail.
+func (f *Facts) lastArrival(s *server, a *arrivals, d *delivery) time.Time {
+	mayBeChecks := len(f.Senders) > 0 && s.dest.Forwarding.Translates()
+	beganToFail := d.everPassed && d.failures > 0
+	if mayBeChecks && beganToFail && !a.openedAt.IsZero() {
+		return a.openedAt
+	}
+
+	return a.last
 }
 
 // quietVIPs returns the VIPs in f.routers that have got no packet lately.
