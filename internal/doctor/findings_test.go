@@ -9,6 +9,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
+	"github.com/drover-lvs/drover/internal/lvs"
 )
 
 // TestFindingsDontFlap has faults whose samples look different at each poll.
@@ -120,5 +121,32 @@ func TestProblemStaysWhileACheckRetries(t *testing.T) {
 				t.Errorf("%s: got %q, want %q", name, last, row.want)
 			}
 		})
+	}
+}
+
+func TestWhatEndsAFinding(t *testing.T) {
+	now := time.Now()
+	for name, row := range map[string]struct {
+		outcomes []outcome
+		age      time.Duration // of the finding's last evidence
+		ends     bool
+	}{
+		"a client is served":         {[]outcome{served}, time.Second, true},
+		"no client comes":            {nil, time.Second, false},
+		"a connection shows nothing": {[]outcome{undecided}, time.Second, false},
+		"no client comes for long":   {nil, findingMemory, true},
+		"a rare client still fails":  {[]outcome{stuck}, findingMemory, false},
+	} {
+		s := &server{service: &lvs.ServiceState{}, dest: lvs.Destination{Weight: 1}, history: &history{}}
+		s.finding = &finding{failingAt: now.Add(-row.age)}
+
+		f := &Facts{At: now, sampled: map[*server][]sample{}}
+		for _, o := range row.outcomes {
+			f.sampled[s] = append(f.sampled[s], sample{Sample: &lvs.Sample{Began: now}, outcome: o})
+		}
+
+		if ended := f.nextFinding(s, nil) == nil; ended != row.ends {
+			t.Errorf("%s: ended is %v, want %v", name, ended, row.ends)
+		}
 	}
 }
