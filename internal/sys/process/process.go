@@ -34,7 +34,10 @@ func Kill(pid int, isIt func() bool) error { return stop(pid, isIt, step{unix.SI
 
 func stop(pid int, isIt func() bool, steps ...step) error {
 	fd, err := unix.PidfdOpen(pid, 0)
-	if errors.Is(err, unix.ESRCH) {
+
+	// A thread of another process may have got the PID since. The error for a thread depends on the kernel's version.
+	isThread := errors.Is(err, unix.ENOENT) || pid > 0 && errors.Is(err, unix.EINVAL)
+	if errors.Is(err, unix.ESRCH) || isThread {
 		return nil
 	}
 	if errors.Is(err, unix.ENOSYS) || errors.Is(err, unix.EPERM) { // older seccomp filters answer EPERM to calls that they don't know
