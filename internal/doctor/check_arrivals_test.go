@@ -260,3 +260,18 @@ func TestNoProbesEndsARoutersFinding(t *testing.T) {
 		}
 	})
 }
+
+// TestPacketsOfOpenConnectionsArrive: they count unless the router has passed its probes before, and fails them.
+func TestPacketsOfOpenConnectionsArrive(t *testing.T) {
+	now := time.Now()
+	f := &Facts{}
+	f.Senders = map[netip.Addr]bool{director: true}
+	s := &server{dest: lvs.Destination{Forwarding: lvs.Masquerade}}
+	a := &arrivals{last: now, openedAt: now.Add(-time.Minute)}
+
+	for name, d := range map[string]*delivery{"it passes": {everPassed: true}, "it has never passed": {failures: 2}} {
+		if got := f.lastArrival(s, a, d); !got.Equal(now) {
+			t.Errorf("%s: the last arrival is at %v, want %v", name, got, now)
+		}
+	}
+}

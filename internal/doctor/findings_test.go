@@ -150,3 +150,12 @@ func TestWhatEndsAFinding(t *testing.T) {
 		}
 	}
 }
+
+func TestFreshFindingTakesOver(t *testing.T) {
+	s := &server{service: &lvs.ServiceState{}, dest: lvs.Destination{Weight: 1}, history: &history{}}
+	s.finding = &finding{servers: 1}
+
+	if new(Facts).stillHolds(s, &finding{servers: 1}, nil) {
+		t.Error("the old finding holds, although a fresh one covers it")
+	}
+}

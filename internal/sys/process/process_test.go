@@ -22,3 +22,10 @@ func TestStopIgnoresAThread(t *testing.T) {
 
 	t.Fatal("the test has only one thread")
 }
+
+// TestStopRefusesPIDZero: the kernel's error for it is also an old kernel's error for a thread.
+func TestStopRefusesPIDZero(t *testing.T) {
+	if err := Stop(0, func() bool { return false }); err == nil {
+		t.Error("got no error")
+	}
+}
