@@ -133,7 +133,6 @@ func TestGreetingsDoNotBlock(t *testing.T) {
 	}
 }
 
-// TestVisitsDoNotBlock checks that client_check causes no handshake error, even if it gets no greeting.
 func TestFullServerPassesAndIsNoted(t *testing.T) {
 	t.Parallel()
 
@@ -174,6 +173,7 @@ func TestFullServerPassesAndIsNoted(t *testing.T) {
 	})
 }
 
+// TestVisitsDoNotBlock checks that client_check causes no handshake error, even if it gets no greeting.
 func TestVisitsDoNotBlock(t *testing.T) {
 	t.Parallel()
 
