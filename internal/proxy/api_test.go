@@ -65,8 +65,9 @@ func TestVerdictOfPools(t *testing.T) {
 	now := time.Now()
 	up := upstream.ServerStatus{ServerStatus: status.ServerStatus{Alive: true}, Share: 1, Requests: 1}
 	var down upstream.ServerStatus
-	silent, disabled := up, down
+	silent, full, disabled := up, up, down
 	silent.Unanswered = silentAfter
+	full.Checks = []status.CheckStatus{{Up: true, At: now, LastFull: now}}
 	disabled.Override = &status.Override{Disabled: true}
 
 	servers := func(s ...upstream.ServerStatus) []upstream.ServerStatus { return s }
@@ -77,6 +78,7 @@ func TestVerdictOfPools(t *testing.T) {
 	}{
 		{upstream.PoolStatus{Quorum: true, Servers: servers(up)}, "ok"},
 		{upstream.PoolStatus{Quorum: true, Servers: servers(up, disabled)}, "notice override"},
+		{upstream.PoolStatus{Quorum: true, Servers: servers(full)}, "warning server_full"},
 		{upstream.PoolStatus{Servers: servers(up, down)}, "warning server_down quorum_lost"},
 		{upstream.PoolStatus{Servers: servers(disabled)}, "critical pool_down override"},
 		{upstream.PoolStatus{Quorum: true, Servers: servers(silent)}, "critical pool_down server_silent"},
