@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
@@ -45,6 +46,7 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 		blocks = blocks[1:]
 		expectText(t, deploy(t, s, block), pattern)
 		visitors.expectNoFailure(block)
+		in.expectNoIncident(t, block)
 	}
 
 	next(`(?s)All is well.*rs3: .*"[A-Z]+ /.*PHP 8.*rs3: .*load average`)
@@ -69,6 +71,8 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	onAllServers(t, s, vipURL+"/migrate.php", http.StatusNotFound, "")
 	next("Release 2 is live")
 	onAllServers(t, s, "http://wiki.example.org/", http.StatusOK, "Our wiki")
+	expectFailedJobAlerts(t, s, in)
+
 	run(t, s, "rs1", "drover files rollback site_wiki-releases")
 	run(t, s, "rs3", "systemctl stop drover-backup-copy.timer")
 	expectText(t, deploy(t, s, "! drover deploy status"), `(?s)rs1: release 1 of wiki.example.org is current, but.*rs3: the timer`)
@@ -89,7 +93,7 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	}
 
 	expectText(t, run(t, s, "rs1", `mariadb -h 192.0.2.101 -u site_wiki -p$(sed -n 's/^password = //p' old.ini) || true`), "Access denied")
-	minutes := strings.Fields(run(t, s, lab.Client, `drover deploy logs cron -n 999 | sed -n 's/^.*T\(..:..\):.*ended with status 0/\1/p' | sort`))
+	minutes := strings.Fields(run(t, s, lab.Client, `drover deploy logs cron -n 999 | sed -n 's/^.*T\(..:..\):.*wordpress has ended with status 0/\1/p' | sort`))
 	if len(minutes) == 0 || len(slices.Compact(slices.Clone(minutes))) < len(minutes) {
 		t.Errorf("the job has run at %v, want once a minute", minutes)
 	}
@@ -125,5 +129,6 @@ func expectFullDiskDrains(t *testing.T, s lamp.Site, in *inbox) {
 	}
 
 	serving(3)
+	in.awaitIncident(t, status.IncidentResolved)
 	expectText(t, in.text(), "hook .*can't write to /tmp")
 }

@@ -23,8 +23,9 @@ const ownerAddress = "203.0.113.10"
 
 // An inbox has what a mail relay and a web hook on the owner's machine have accepted.
 type inbox struct {
-	mu       sync.Mutex // protects messages
+	mu       sync.Mutex // protects the other fields
 	messages []string
+	taken    int // how many of the messages takeIncidents has read
 }
 
 func (in *inbox) add(kind string, text []byte) {
