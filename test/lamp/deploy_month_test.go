@@ -113,7 +113,7 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	}
 }
 
-// expectFullDiskDrains fills /tmp on one server, and then on all. The last one stays in the pool.
+// expectFullDiskDrains fills /tmp on one server, and then on all. The last one stays in the pool, and the owner gets an alert.
 func expectFullDiskDrains(t *testing.T, s lamp.Site, in *inbox) {
 	serving := func(n int) {
 		awaitSuccess(t, s, "rs1", fmt.Sprintf("[ $(drover ipvsadm -Ln -t 192.0.2.100:80 | grep -c 'Route *1 ') = %d ]", n))
@@ -124,11 +124,13 @@ func expectFullDiskDrains(t *testing.T, s lamp.Site, in *inbox) {
 		serving(max(1, 2-i))
 	}
 
+	in.awaitIncident(t, status.IncidentOpened)
+	expectText(t, in.text(), "hook .*can't write to /tmp")
+
 	for _, node := range lab.Servers {
 		run(t, s, node, "rm /tmp/ballast; mount -o remount,size=1g /tmp")
 	}
 
 	serving(3)
 	in.awaitIncident(t, status.IncidentResolved)
-	expectText(t, in.text(), "hook .*can't write to /tmp")
 }
