@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/url"
-	"path/filepath"
+	"os"
 	"strings"
 	"testing"
 
@@ -18,8 +18,9 @@ var (
 
 // install copies an application from testdata.
 func (m machine) install(application string) {
-	m.shell(fmt.Sprintf("cp -r %q /var/www; chown -R www-data /var/www/%s",
-		must.Get(filepath.Abs("testdata/"+application)), application))
+	folder := "/var/www/" + application
+	must.NoError(m.T, os.CopyFS(m.local(folder), os.DirFS("testdata/"+application)))
+	m.shell("chown -R www-data " + folder)
 }
 
 func TestSlowImportedLaravel(t *testing.T) {
