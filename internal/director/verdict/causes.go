@@ -2,6 +2,7 @@ package verdict
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/daemon/problem"
@@ -38,6 +39,8 @@ func (j *judge) causes() {
 			})
 		case status.DatabaseStopped:
 			j.blame(p, j.aboutDatabase(p))
+		case status.Unwritable:
+			j.blame(p, j.aboutDrain(p.Values["machine"]))
 		}
 	}
 }
@@ -94,6 +97,18 @@ func (j *judge) aboutDatabase(stopped *status.Problem) func(*status.Problem) boo
 		}
 
 		return false
+	}
+}
+
+// aboutDrain returns a function that reports whether a problem follows from the drain that a machine has asked for.
+func (j *judge) aboutDrain(machine string) func(*status.Problem) bool {
+	return func(p *status.Problem) bool {
+		if p.Code != problem.ServerLeaving && p.Code != problem.ServerNeeded {
+			return false
+		}
+
+		address, err := netip.ParseAddr(p.Values["address"])
+		return err == nil && j.names.nameOf(address) == machine
 	}
 }
 

@@ -87,6 +87,17 @@ func TestOneCauseIsOneFinding(t *testing.T) {
 			"only MariaDB is stopped", func(s site) { s.losePrimary("connection refused") }, "database_stopped [service_down] [database_at_risk]",
 			`The database takes no writes (since 02:59:00): db1 was the primary; unless it is about to return, run "drover mariadb failover" on rs2.`,
 		},
+		{"a folder that is not writable", func(s site) {
+			s.fault(0, status.Unwritable, status.Values{"path": "/tmp"})
+			s.Machines[0].LeavingSince = lately
+		}, "unwritable [server_needed]", ""},
+		{"such a folder, and another server's drain", func(s site) {
+			s.fault(0, status.Unwritable, status.Values{"path": "/tmp"})
+			for i := range s.Machines {
+				s.Machines[i].LeavingSince = lately
+				s.web.Servers[i].Leaving = true
+			}
+		}, "unwritable server_leaving [server_leaving]", ""},
 		{"a director", func(s site) {
 			s.peer.State = status.Silent
 			s.Sync = &status.SyncStatus{Counters: map[string]uint64{}}

@@ -116,6 +116,8 @@ func TestIncidents(t *testing.T) {
 	rest := period{1000, healthy}
 	drained := func(s site) { s.down(0).Override = disabled }
 	agentStops := func(s site) { s.Machines[0].State = status.Silent }
+	leaves := func(s site) { s.Machines[0].LeavingSince = now }
+	unwritable := func(s site) { s.fault(0, status.Unwritable, status.Values{"path": "/tmp"}) }
 	stalled := diagnosed(problem.ClientsStalled, "")
 
 	for name, row := range map[string]struct {
@@ -189,8 +191,13 @@ func TestIncidents(t *testing.T) {
 			[]period{{200, diskFull}, {200, agentStops}},
 			[]string{"30 OPENED warning disk_full", "229 OPENED warning agent_silent"},
 		},
-		"a drained server reboots": {[]period{{600, both(drained, agentStops)}, rest}, nil},
-		"it does not come back":    {[]period{{1000, both(drained, agentStops)}}, []string{"900 OPENED warning agent_silent"}},
+		"a drained server reboots":                        {[]period{{600, both(drained, agentStops)}, rest}, nil},
+		"it does not come back":                           {[]period{{1000, both(drained, agentStops)}}, []string{"900 OPENED warning agent_silent"}},
+		"an agent asks for a drain, and its server stops": {[]period{{600, both(leaves, oneDown, diskFull)}, rest}, nil},
+		"an agent asks for a drain, because it can't write": {
+			[]period{{100, both(leaves, unwritable)}, rest},
+			[]string{"30 OPENED warning unwritable", "159 RESOLVED warning unwritable"},
+		},
 		"another fails meanwhile": {
 			[]period{{100, both(drained, func(s site) { s.down(1) })}},
 			[]string{"10 OPENED critical service_down"},

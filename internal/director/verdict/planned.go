@@ -39,7 +39,7 @@ func plannedWorkOf(s *status.Snapshot, deploying bool) *plannedWork {
 	}
 
 	for i := range s.Machines {
-		if m := &s.Machines[i]; !m.LeavingSince.IsZero() {
+		if m := &s.Machines[i]; leavesOnPurpose(m) {
 			w.addMachine(m)
 		}
 	}
@@ -55,6 +55,13 @@ func plannedWorkOf(s *status.Snapshot, deploying bool) *plannedWork {
 	}
 
 	return w
+}
+
+// leavesOnPurpose reports whether a person has drained a machine, or is stopping it. An agent also asks for a drain
+// when it can't write, and that is a fault.
+func leavesOnPurpose(m *status.Machine) bool {
+	unwritable := slices.ContainsFunc(m.Faults, func(f status.Fault) bool { return f.Code == status.Unwritable })
+	return !m.LeavingSince.IsZero() && !unwritable
 }
 
 // addPeer notes another director's part. If it is silent, its last words count: it may be rebooting.
