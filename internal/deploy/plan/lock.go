@@ -15,7 +15,12 @@ const heartbeat = 10 * time.Second
 
 // lockScript holds the lock until its standard input ends. A task of a killed run may still be
 // working: it waits for that.
-const lockScript = `exec 8>"$locks/drover-deploy.lock"
+//
+// Any user that can read a file can lock it. A site's PHP could then keep deploy out, and make the directors take
+// faults for planned work. So only root may open the files, also if an older version has created them.
+const lockScript = `umask 077
+exec 8>"$locks/drover-deploy.lock"
+chmod 600 "$locks"/drover-deploy.*
 flock -w 2 8 || { echo "another drover deploy apply is working on this machine: wait for it" >&2; exit 1; }
 flock -n "$locks/drover-deploy.task" true || printf w
 flock -w 900 "$locks/drover-deploy.task" true || { echo "a task of an earlier run is still working after 15 minutes" >&2; exit 1; }

@@ -210,6 +210,21 @@ func TestLockWaitsForKilledRun(t *testing.T) {
 	b.has("result", "whole\n")
 }
 
+func TestOtherUsersCannotOpenTheLocks(t *testing.T) {
+	dir := t.TempDir()
+	must.NoError(t, os.WriteFile(dir+"/drover-deploy.lock", nil, 0o644)) // as 0.4.0 leaves it
+
+	unlock, err := Lock(t.Context(), host.Local(), dir, nil)
+	must.NoError(t, err)
+	defer unlock()
+
+	for _, name := range []string{"drover-deploy.lock", "drover-deploy.task"} {
+		if mode := must.Get(os.Stat(dir + "/" + name)).Mode(); mode != 0o600 {
+			t.Errorf("%s has the mode %v", name, mode)
+		}
+	}
+}
+
 func TestSlowLockKeepsSecondRunOut(t *testing.T) {
 	tier.Slow(t)
 
