@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -81,6 +82,21 @@ func TestClientChecksAreNoClients(t *testing.T) {
 		bases, sum := pollClients(&w, table, 1, 5, row.service)
 		if bases[row.service] != row.want || (sum == status.ClientsSeen) != (row.want == status.BasisPackets) {
 			t.Errorf("%s: got %v and %q, want %q", name, bases, sum, row.want)
+		}
+	}
+}
+
+func TestSearchForClientsReadsOnlyTheStartOfTheTable(t *testing.T) {
+	const service = "tcp/192.0.2.100:53"
+	for checks, want := range map[int]status.Basis{sampleSize - 1: status.BasisPackets, sampleSize: status.BasisNothing} {
+		table := &countedTable{entries: slices.Repeat([]lvs.Connection{entryFrom("192.0.2.11", lvs.TCP, 0)}, checks)}
+		table.entries = append(table.entries, entryFrom("203.0.113.10", lvs.TCP, 0))
+
+		var w clientWatch
+		pollClients(&w, table, 0, 0, service)
+
+		if bases, _ := pollClients(&w, table, 1, 5, service); bases[service] != want {
+			t.Errorf("a client behind %d checks: got %q, want %q", checks, bases[service], want)
 		}
 	}
 }
