@@ -49,8 +49,28 @@ func (s *server) passed() bool {
 // hasTCPPort reports whether a program must accept the probe. For other services a reset shows that the address works.
 func (s *server) hasTCPPort() bool { return s.protocol == lvs.TCP && s.vip.Port() != 0 }
 
+// rejectionMemory is how long a server's silence counts as another rejection of its tunnel. Linux sends a host
+// about one ICMP error a second (icmp_ratelimit), and clients' packets leave few of them for the probes.
+const rejectionMemory = time.Minute
+
+// withoutRejection returns the answers as they are when the server has no ICMP error left to send.
+func (a answers) withoutRejection() answers {
+	if a.forwarded == probe.NoTunnel {
+		a.forwarded = probe.Silent
+	}
+	return a
+}
+
+// record adds the result of a server's probes to its history.
 func (s *server) record(r result) {
-	same := s.probed.answers == r.answers && s.failures > 0
+	same := s.probed.withoutRejection() == r.withoutRejection() && s.failures > 0
+
+	if r.forwarded == probe.NoTunnel {
+		s.rejectedAt = r.at
+	} else if same && r.at.Sub(s.rejectedAt) < rejectionMemory {
+		r.answers = s.probed.answers
+	}
+
 	s.probed = r
 
 	switch {

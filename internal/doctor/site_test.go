@@ -28,6 +28,7 @@ type machine struct {
 	ignoresLocal                                                               bool // its firewall drops what comes from FULLNAT's local addresses
 	silent                                                                     bool // it answers only ARP
 	ignoresDirector                                                            bool // its firewall lets the director in only at its own address
+	noErrorsLeft                                                               bool // clients' packets have used up its ICMP rate limit
 }
 
 // works reports whether the machine finishes a far client's handshake.
@@ -204,9 +205,9 @@ func (s *site) Knock(_ context.Context, syns []probe.SYN) map[probe.SYN]probe.An
 		m := s.machines[slices.IndexFunc(s.machines, func(m *machine) bool { return m.mac == p.NextHop })]
 		a := probe.Answer{Outcome: probe.Accepted, Link: p.Link, From: m.mac}
 		switch toVIP := p.To.Addr() == vip.Addr(); {
-		case toVIP && m.noTunnel:
+		case toVIP && m.noTunnel && !m.noErrorsLeft:
 			a.Outcome = probe.NoTunnel
-		case m.silent, toVIP && (m.lacksVIP || m.ignoresDirector), p.From == vip.Addr() && m.noRouteBack,
+		case m.silent, toVIP && (m.lacksVIP || m.ignoresDirector || m.noTunnel), p.From == vip.Addr() && m.noRouteBack,
 			p.From == probe.Stranger && !m.viaDirector:
 			a = probe.Answer{Outcome: probe.Silent}
 			wait = 1200 * time.Millisecond

@@ -24,6 +24,7 @@ type history struct {
 	probed     result
 	failures   int       // consecutive probes that have failed like the last one
 	failing    time.Time // when the first of them was sent
+	rejectedAt time.Time // the last probe whose tunnel it has rejected
 	everPassed bool      // so the server does not ignore this host on purpose
 	// since is when the server joined the service, or recovered from failed probes. Earlier handshakes don't count.
 	since       time.Time

@@ -180,6 +180,47 @@ func TestWatchNamesTheCause(t *testing.T) {
 	}
 }
 
+// TestWatchWithFewICMPErrors checks that a missing tunnel end is a problem at every poll, and mostly the same
+// one, although the server rejects only some probes.
+func TestWatchWithFewICMPErrors(t *testing.T) {
+	const rejects, silent = "tunnel_no_end 198.51.100.12", "tunnel_silent 198.51.100.12"
+
+	synctest.Test(t, func(t *testing.T) {
+		s := tun()
+		w := s.watch()
+		s.machines[1].noTunnel = true
+		s.machines[1].noErrorsLeft = true
+		run(t, w, s, from(farAway), 10*time.Second, false)
+
+		for i, phase := range []struct {
+			noErrorsLeft bool
+			lasts        time.Duration
+			want         []string // in this order
+		}{
+			{false, 20 * time.Second, []string{silent, rejects}},
+			{true, rejectionMemory / 2, []string{rejects}},
+			{true, rejectionMemory, []string{rejects, silent}},
+		} {
+			s.machines[1].noErrorsLeft = phase.noErrorsLeft
+
+			var got []string
+			for end := time.Now().Add(phase.lasts); time.Now().Before(end); time.Sleep(time.Second) {
+				from(farAway)(s)
+				result, err := w.Poll(t.Context(), false)
+				if err != nil || len(result.Problems) != 1 {
+					t.Fatalf("phase %d: got %v, %v; want one problem", i, result.Problems, err)
+				}
+
+				got = append(got, string(result.Problems[0].Code)+" "+result.Problems[0].Values["address"])
+			}
+
+			if diff := cmp.Diff(phase.want, slices.Compact(got)); diff != "" {
+				t.Errorf("phase %d (-want +got):\n%s", i, diff)
+			}
+		}
+	})
+}
+
 // TestWatchRaisesNoFalseAlarm runs sound sites that look like broken ones.
 func TestWatchRaisesNoFalseAlarm(t *testing.T) {
 	both := func(s *site) {

@@ -68,8 +68,8 @@ var serverDelivery = []Kind{{
 	Text{"$server 拒绝了 $vip 的隧道报文", "它没有这个 VIP 的隧道端点，或者隧道报文被它的防火墙拒绝", `请在 $machine 上运行 "$check"`},
 }, {
 	TunnelSilent, status.Critical, AnyDirector,
-	Text{"No answer comes from $server to tunnelled packets for $vip", "it lacks the VIP, its rp_filter or firewall drops them, or a router drops the tunnel, or drops the replies as spoofed", `run "$check" on $machine; if that finds nothing, ask whether its network lets packets from $vip out`},
-	Text{"经隧道发往 $vip 的报文得不到 $server 的响应", "它没有这个 VIP，或者报文被它的 rp_filter 或防火墙丢弃，或者路由器丢弃了隧道报文，或把响应当作伪造源地址的报文丢弃", `请在 $machine 上运行 "$check"；如果没有发现问题，请确认它所在的网络是否放行源地址为 $vip 的报文`},
+	Text{"No answer comes from $server to tunnelled packets for $vip", "it lacks the VIP or a tunnel end, its rp_filter or firewall drops them, or a router drops the tunnel, or drops the replies as spoofed", `run "$check" on $machine; if that finds nothing, ask whether its network lets packets from $vip out`},
+	Text{"经隧道发往 $vip 的报文得不到 $server 的响应", "它没有这个 VIP 或隧道端点，或者报文被它的 rp_filter 或防火墙丢弃，或者路由器丢弃了隧道报文，或把响应当作伪造源地址的报文丢弃", `请在 $machine 上运行 "$check"；如果没有发现问题，请确认它所在的网络是否放行源地址为 $vip 的报文`},
 }, {
 	ServerRefuses, status.Critical, AnyDirector,
 	Text{"$server refuses the clients of $service", "nothing listens on its port $port, or its firewall rejects them", `run "ss -ltn sport = :$port" on $machine, and add a health check for that port`},
@@ -97,7 +97,7 @@ var _ = withCauses(map[status.Code][]Cause{
 	ServerNoReturnRoute: {CauseServerRoute, CauseServerFirewall, CauseRouter, CauseClient},
 	NATGateway:          {CauseServerRoute, CauseServerFirewall},
 	TunnelNoEnd:         {"no_tunnel", CauseServerFirewall},
-	TunnelSilent:        {CauseNoVIP, CauseServerRoute, CauseServerFirewall, CauseRouter},
+	TunnelSilent:        {CauseNoVIP, "no_tunnel", CauseServerRoute, CauseServerFirewall, CauseRouter},
 	ServerRefuses:       {CauseNoListener, CauseServerFirewall},
 	ServerUnreachable:   {CauseServerOff, CauseServerFirewall, CauseRouter},
 	HandshakesStuck:     {CauseNoVIP, CauseServerRoute, CauseServerFirewall, CauseRouter},

@@ -25,6 +25,7 @@ var explanations = []explanation{
 	{"nopreempt_ignored", "file_remark:nopreempt", ""},
 	{"machine_off primary_off", "server_unreachable", "address"},
 	{"server_answers_arp", "server_no_return_route", "vip"}, // the rest of a handshake bypasses the director
+	{"tunnel_no_end", "tunnel_silent", "address"},           // a server limits its ICMP errors, so only some probes get one
 	{"forwarding_off", "nat_gateway", ""},
 	{"daemon_stopped", "vip_not_held", ""},
 }
