@@ -54,7 +54,7 @@ func (s *server) dropKey(counter string) dropKey {
 // checkDrops finds the services whose clients the data path itself drops. It notes them in f.dropping for the next poll.
 func checkDrops(f *Facts) (problems []status.Problem) {
 	groups := f.groupDrops()
-	f.dropping = map[dropKey]bool{}
+	dropping := map[dropKey]bool{}
 
 	for _, d := range groups {
 		if len(d.repeated) < leastFailures || d.last.At.Sub(d.first.At) < leastSpan || f.areOver(d) {
@@ -73,10 +73,11 @@ func checkDrops(f *Facts) (problems []status.Problem) {
 
 		if code := f.dropProblem(d, values); code != "" {
 			problems = append(problems, f.describe(code, values))
-			f.dropping[d.server.dropKey(d.last.Counter)] = true
+			dropping[d.server.dropKey(d.last.Counter)] = true
 		}
 	}
 
+	f.dropping = dropping
 	return problems
 }
 
@@ -116,9 +117,15 @@ func (f *Facts) dropProblem(d *drops, values status.Values) status.Code {
 		values[problem.Tentative] = "true"
 	}
 
+	// The share of drops swings from poll to poll, so a finding needs only half as many to stay.
+	passesPerDrop := 4
+	if f.dropping[d.server.dropKey(d.last.Counter)] {
+		passesPerDrop *= 2
+	}
+
 	past := f.arrivals[d.server.service.ServiceKey.String()]
 	switch {
-	case !byRule && 4*len(d.repeated) >= passed, regulars >= leastFailures && 4*regulars >= passed:
+	case !byRule && passesPerDrop*len(d.repeated) >= passed, regulars >= leastFailures && passesPerDrop*regulars >= passed:
 		return code
 	case passed == 0 && past != nil && past.stopped(f.At):
 		return code

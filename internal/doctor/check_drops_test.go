@@ -115,6 +115,38 @@ func TestDropsOfFewClientsDontFlap(t *testing.T) {
 	})
 }
 
+// TestDropsNearTheThresholdDontFlap has a share of drops that falls from above a fifth to below it, and then far below.
+func TestDropsNearTheThresholdDontFlap(t *testing.T) {
+	for counter, want := range map[string]string{
+		"limit":      "warning limit_denies director1",
+		"table_full": "critical director_drops director1",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := dr()
+			w := s.watch()
+			drops := dropping(counter, 10, true, 0)
+			beside := func(served int) func(*site) {
+				return func(s *site) {
+					sampling(served, func(int) (exchange, byte) { return isServed, 99 })(s)
+					drops(s)
+				}
+			}
+
+			run(t, w, s, sampling(3, always(isServed)), 3*time.Second, false)
+			run(t, w, s, beside(3), 5*time.Second, false)
+			run(t, w, s, beside(13), 5*time.Second, false)
+			if got := outline(t, w); got != want {
+				t.Errorf("%s: got %q, want %q", counter, got, want)
+			}
+
+			run(t, w, s, beside(60), 4*time.Second, false)
+			if got := outline(t, w); got != "" {
+				t.Errorf("%s: got %q, although few clients are dropped", counter, got)
+			}
+		})
+	}
+}
+
 func TestEmptyPoolIsNotBlamedOnTheScheduler(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := dr()
