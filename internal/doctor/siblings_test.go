@@ -116,6 +116,29 @@ func TestStandingOutEndsLater(t *testing.T) {
 	}
 }
 
+// TestYoungSamplesAreNoRecovery: a client that will fall silent looks served for its first seconds.
+func TestYoungSamplesAreNoRecovery(t *testing.T) {
+	start := time.Now()
+	var samples []sample
+	addSeconds := func(n int, v sample) {
+		for range n {
+			v.Sample = &lvs.Sample{Began: start.Add(time.Duration(len(samples)) * time.Second)}
+			samples = append(samples, v)
+		}
+	}
+
+	addSeconds(5, sample{outcome: silent, standsOut: true})
+	addSeconds(4, sample{outcome: served})
+	if young := tallyOf(samples); young.recovered() {
+		t.Error("the server has recovered, although its latest clients may yet fall silent")
+	}
+
+	addSeconds(5, sample{outcome: served})
+	if old := tallyOf(samples); !old.recovered() {
+		t.Error("the server has not recovered, although it has served its clients for 9 s")
+	}
+}
+
 func TestEvidenceNamesTheStage(t *testing.T) {
 	for want, e := range map[string]exchange{
 		"in the TLS handshake":                            sides(overTLS(0, 0), unseen),

@@ -138,7 +138,9 @@ func (t *tally) recovered() bool {
 	if t.since < leastFailures+8*between/len(t.failures) {
 		return false
 	}
-	return between == 0 || t.served[len(t.served)-1].Began.Sub(last.Began) > 2*answerTime
+
+	endsAtOnce := between == 0 && !last.standsOut // a client that will fall silent looks served at first
+	return endsAtOnce || t.served[len(t.served)-1].Began.Sub(last.Began) > 2*answerTime
 }
 
 // commonest returns the failures that have the most frequent outcome.
