@@ -71,6 +71,13 @@ func (a *arrivals) count(packets uint64, now time.Time) {
 	}
 }
 
+// crowdStaysAway reports whether a crowd has gone, and no client has begun a connection since. A stray packet does not
+// show that the crowd is back.
+func (a *arrivals) crowdStaysAway(samples []sample, now time.Time) bool {
+	isNew := func(v sample) bool { return v.Began.After(a.last) }
+	return a.crowd.isSteady() && a.stopped(now) && !slices.ContainsFunc(samples, isNew)
+}
+
 // countCrowd notes a poll's samples. While traffic is missing, it keeps what the service had before.
 func (a *arrivals) countCrowd(samples []sample, now time.Time) {
 	a.halved = a.fell() && a.crowd.isSteady() && (a.halved || 2*a.volume.rate < a.volume.usual()*a.crowd.share())
@@ -108,12 +115,7 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 		name := s.service.ServiceKey.String()
 		if all[name] == nil {
 			all[name] = cmp.Or(before[name], &arrivals{packets: s.service.Stats.InPkts, polled: f.At, last: f.At})
-			if f.onlyChecksSince(s, all[name].polled) {
-				all[name].packets = s.service.Stats.InPkts
-			}
-			all[name].count(s.service.Stats.InPkts, f.At)
-			all[name].countVolume(s, f.At)
-			all[name].countCrowd(f.samplesOf(*s.siblings), f.At)
+			f.countTraffic(s, all[name])
 		}
 
 		a := all[name]
@@ -127,6 +129,19 @@ func (f *Facts) countArrivals(before map[string]*arrivals) map[string]*arrivals 
 	}
 
 	return all
+}
+
+// countTraffic adds this poll's traffic of a server's service to the service's history.
+func (f *Facts) countTraffic(s *server, a *arrivals) {
+	packets := s.service.Stats.InPkts
+	samples := f.samplesOf(*s.siblings)
+	if f.onlyChecksSince(s, a.polled) || a.crowdStaysAway(samples, f.At) {
+		a.packets = packets // so they are no arrival
+	}
+
+	a.count(packets, f.At)
+	a.countVolume(s, f.At)
+	a.countCrowd(samples, f.At)
 }
 
 // onlyChecksSince reports whether all that a server's service has got since a time may be the

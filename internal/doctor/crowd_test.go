@@ -93,6 +93,27 @@ func TestTrickleEndsNoWarning(t *testing.T) {
 	})
 }
 
+// TestStrayPacketsEndNoWarning has a packet of an old connection after a crowd has gone.
+func TestStrayPacketsEndNoWarning(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		page := each(anywhere(isAnswered))
+		v := newVisitors(t, dr())
+		v.come(5, 11*time.Minute, page)
+		v.come(0, 9*time.Second, nil)
+
+		v.Services[0].Stats.InPkts++
+		if changes := v.come(0, 10*time.Second, nil); len(changes) > 0 || wordsOf(v.latest) != "warning traffic_stopped" {
+			t.Errorf("after a stray packet: %q, and then %q", changes, wordsOf(v.latest))
+		}
+
+		if v.come(5, 20*time.Second, page); len(v.latest) > 0 {
+			t.Errorf("after the crowd has returned: %s", wordsOf(v.latest))
+		}
+	})
+}
+
 func TestLessTrafficBesideAFailingCheck(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		v := newVisitors(t, dr())
