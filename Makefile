@@ -62,7 +62,7 @@ needs_browser := $(needs_web) ip=iproute2 nft=nftables sysctl=procps chromium=ch
 needs_ci := $(needs_test) $(needs_generate) $(needs_lint) $(needs_web) $(needs_demo-lamp)
 
 # what bpf2go writes
-generated := '*_bpfel.go' '*_bpfel.o'
+generated := '*_bpfel.go' '*_bpfel.o' '*/openapi.json'
 
 .PHONY: help
 help: ## list the targets
@@ -217,13 +217,13 @@ bench-lamp: root setup-bench-lamp build ## measure the LAMP site with one, two a
 	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags lamp,bench -run "^TestBench$$" ./test/lamp
 
 .PHONY: generate
-generate: setup-generate ## compile the BPF programs and their Go bindings
+generate: setup-generate ## compile the BPF programs and their Go bindings, and describe the APIs
 	go generate ./...
 
 .PHONY: generate-check
 generate-check: generate ## regenerate, and fail where git knows another result
 	@git diff --exit-code --stat -- $(generated) || \
-		{ echo "generate-check: the committed BPF objects are not what the sources give: commit what make generate wrote" >&2; exit 1; }
+		{ echo "generate-check: the committed files differ from what the sources generate: commit what make generate wrote" >&2; exit 1; }
 	@new=$$(git ls-files --others --exclude-standard -- $(generated)) && [ -z "$$new" ] || \
 		{ echo "generate-check: not committed:" $$new >&2; exit 1; }
 
