@@ -10,11 +10,14 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/drover-lvs/drover/internal/deploy/host"
 )
 
 // A Shell runs scripts on one machine. *host.Host is one.
 type Shell interface {
 	Run(ctx context.Context, script string, stdin io.Reader, stdout io.Writer) error
+	Output(ctx context.Context, script string) (string, error)
 }
 
 // An Engine carries out plans.
@@ -53,7 +56,7 @@ type TaskError struct {
 }
 
 func (e *TaskError) Error() string {
-	return fmt.Sprintf("%s: %s:\n  %s", e.Machine, e.Title, strings.ReplaceAll(e.Err.Error(), "\n", "\n  "))
+	return fmt.Sprintf("%s: %s:\n  %s", e.Machine, e.Title, strings.ReplaceAll(host.Printable(e.Err.Error()), "\n", "\n  "))
 }
 
 func (e *TaskError) Unwrap() error { return e.Err }
@@ -93,10 +96,20 @@ func Each[T any](items []T, do func(i int, item T) error) error {
 	return errors.Join(errs...)
 }
 
-func (e *Engine) run(ctx context.Context, machine, script string, stdin io.Reader, stdout io.Writer) error {
+func (e *Engine) shell(machine string) (Shell, error) {
 	sh, ok := e.Shells[machine]
 	if !ok {
-		return fmt.Errorf("no connection to %q", machine)
+		return nil, fmt.Errorf("no connection to %q", machine)
 	}
+
+	return sh, nil
+}
+
+func (e *Engine) run(ctx context.Context, machine, script string, stdin io.Reader, stdout io.Writer) error {
+	sh, err := e.shell(machine)
+	if err != nil {
+		return err
+	}
+
 	return sh.Run(ctx, script, stdin, stdout)
 }

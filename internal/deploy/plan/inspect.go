@@ -17,13 +17,10 @@ type verdict struct {
 	stopped error
 }
 
-// inspect runs the Done tests and the guards of one machine's tasks, in one script.
+// inspect runs the Done tests and the guards of one machine's tasks: their scripts all in one, and then their Go code.
 func (e *Engine) inspect(ctx context.Context, machine string, tasks []Task) ([]verdict, error) {
 	var script, out strings.Builder
 	for _, t := range tasks {
-		if t.Check && t.Done == "" {
-			t.Done = "false"
-		}
 		script.WriteString(e.inspectScript(t))
 	}
 
@@ -43,9 +40,33 @@ func (e *Engine) inspect(ctx context.Context, machine string, tasks []Task) ([]v
 		if word == "stopped" {
 			verdicts[i].stopped = &TaskError{machine, t.Title, errors.New(host.Printable(strings.TrimSpace(found)))}
 		}
+
+		var err error
+		verdicts[i], err = e.revise(ctx, t, verdicts[i])
+		if err != nil {
+			return nil, &TaskError{machine, t.Title, err}
+		}
 	}
 
 	return verdicts, nil
+}
+
+// revise returns the verdict of a task's scripts, as its Skip and GuardFunc change it.
+func (e *Engine) revise(ctx context.Context, t Task, v verdict) (verdict, error) {
+	if v.needed && t.Skip != nil {
+		skip, err := t.Skip(ctx, e.remote(t.Machine))
+		if err != nil || skip {
+			return verdict{}, err
+		}
+	}
+
+	if v.needed && v.stopped == nil && t.GuardFunc != nil {
+		if err := t.GuardFunc(ctx, e.remote(t.Machine)); err != nil {
+			v.stopped = &TaskError{t.Machine, t.Title, err}
+		}
+	}
+
+	return v, nil
 }
 
 // prepare decides about the tasks with Prepares and Concludes, among one machine's tasks of a phase.

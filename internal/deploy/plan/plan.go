@@ -3,9 +3,12 @@
 // All scripts are for a POSIX shell. They run as root with "set -eu", umask 022, LC_ALL=C.UTF-8 and
 // DEBIAN_FRONTEND=noninteractive, and travel on standard input, so no other user sees them. Every script must be safe
 // to run again after it was interrupted.
+//
+// A script never reads what Drover prints for people. A task that depends on Drover's state has Go code, which fetches JSON.
 package plan
 
 import (
+	"context"
 	"io"
 	"io/fs"
 	"time"
@@ -37,6 +40,9 @@ type Task struct {
 	// Version changes, and a file is written whenever its content differs.
 	Done    string
 	Version string
+	// Skip runs whenever Done has failed, and reports whether the task is not needed all the same. Its error stops the
+	// run. A script with Skip or Func never counts as done just because it has run before.
+	Skip func(ctx context.Context, m Remote) (bool, error)
 	// Holds is a script that changes nothing, for a task without Done. It fails if the task's effect is gone, such as a
 	// link that File.Then has made. The task is then needed again.
 	Holds string
@@ -47,8 +53,11 @@ type Task struct {
 	// Guard is a script that changes nothing. If the task is needed, it runs before the first change on any machine,
 	// and again at the task's turn. If it fails, the run stops, and its output says what it found and what to do.
 	Guard string
+	// GuardFunc runs whenever Guard has passed. Its error stops the run.
+	GuardFunc Func
 
 	Script string
+	Func   Func   // runs after Script, which may be empty; it needs a Manual
 	File   *File  // in place of Script
 	Undo   string // takes Script back, also if that has failed
 	Manual string // what Commands shows in place of a Script that is of no use by hand
@@ -67,6 +76,16 @@ type Task struct {
 	Retry time.Duration
 	// Reconnects has Retry cover a lost connection too.
 	Reconnects bool
+}
+
+// runsOnce reports whether the machine notes that the task has run, because nothing else shows that.
+func (t Task) runsOnce() bool {
+	return t.Done == "" && t.Skip == nil && t.Func == nil && t.File == nil && !t.Check
+}
+
+// isUnconditional reports whether the task is a check without a test or a guard.
+func (t Task) isUnconditional() bool {
+	return t.Check && t.Done == "" && t.Skip == nil && t.Guard == "" && t.GuardFunc == nil
 }
 
 // A File is a file whose content deploy owns. Its hash is stored on the machine, so that a later run finds an edit.
@@ -95,7 +114,8 @@ type File struct {
 type Input struct {
 	Name    string
 	Machine string
-	Script  string
+	Script  string // with Value, what --print shows in its place
+	Value   func(ctx context.Context, m Remote) (string, error)
 }
 
 // A Source is a stream of bytes: the output of a script on a machine, or what Open returns.

@@ -149,7 +149,7 @@ func TestInputsAndStreams(t *testing.T) {
 	b := newBench(t)
 	task := Task{
 		Title: "copy", Machine: "a", Script: `{ printf %s "$token"; cat; } >got`,
-		Inputs: []Input{{"token", "b", `echo "it's \$(x)"`}}, Stdin: &Source{Machine: "b", Script: "echo ' half'; exit 1"},
+		Inputs: []Input{{Name: "token", Machine: "b", Script: `echo "it's \$(x)"`}}, Stdin: &Source{Machine: "b", Script: "echo ' half'; exit 1"},
 	}
 
 	task.Done = "false"
@@ -246,7 +246,7 @@ func TestSlowLockKeepsSecondRunOut(t *testing.T) {
 func TestPrintedCommandsDoTheSame(t *testing.T) {
 	b := newBench(t)
 	file := b.file(File{Content: "END\n$(x)\n", Mode: 0o600})
-	script := Task{Title: "t", Machine: "a", Script: `echo "$v $(cat)" >got`, Inputs: []Input{{"v", "a", "echo 1"}}, Stdin: &Source{Machine: "a", Script: "echo 2"}}
+	script := Task{Title: "t", Machine: "a", Script: `echo "$v $(cat)" >got`, Inputs: []Input{{Name: "v", Machine: "a", Script: "echo 1"}}, Stdin: &Source{Machine: "a", Script: "echo 2"}}
 	if _, err := host.Local().Output(t.Context(), Plan{{Tasks: []Task{file, script}}}.Commands(nil)); err != nil {
 		t.Fatal(err)
 	}

@@ -32,7 +32,7 @@ func (p Plan) Commands(destination func(machine string) string) string {
 
 			fmt.Fprintf(&b, "# %s: %s\n", label(t.Machine), strings.ReplaceAll(t.Title, "\n", " "))
 			if t.Manual != "" {
-				t = Task{Script: t.Manual}
+				t = Task{Script: t.Manual, Retry: t.Retry}
 			}
 			if t.Retry > 0 {
 				b.WriteString("# Repeat this until it succeeds.\n")

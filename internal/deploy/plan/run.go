@@ -47,7 +47,7 @@ func (e *Engine) runTasks(ctx context.Context, phase Phase, machine string) erro
 	var verdicts []verdict // of tasks, until one of them runs
 	for ; len(tasks) > 0; tasks = tasks[1:] {
 		var err error
-		if t := tasks[0]; t.Check && t.Done == "" && t.Guard == "" { // the machine may be rebooting
+		if tasks[0].isUnconditional() { // the machine may be rebooting
 			verdicts = []verdict{{needed: true}}
 		} else if len(verdicts) == 0 {
 			if verdicts, err = e.inspect(ctx, machine, tasks); err != nil {
@@ -108,8 +108,7 @@ func (e *Engine) runTask(ctx context.Context, phase Phase, t Task) error {
 func (e *Engine) retry(ctx context.Context, t Task, prelude string) (output string, err error) {
 	for deadline := time.Now().Add(t.Retry); ; {
 		output, err = e.attempt(ctx, t, prelude)
-		_, failed := errors.AsType[*host.ScriptError](err)
-		again := failed || t.Reconnects && errors.Is(err, host.ErrConnection)
+		again := err != nil && (t.Reconnects || !errors.Is(err, host.ErrConnection))
 		if !again || !time.Now().Before(deadline) {
 			return output, err
 		}
@@ -120,14 +119,35 @@ func (e *Engine) retry(ctx context.Context, t Task, prelude string) (output stri
 	}
 }
 
+// attempt runs a task's script, and then its Go code.
 func (e *Engine) attempt(ctx context.Context, t Task, prelude string) (output string, err error) {
-	var inputs, out strings.Builder
+	m := e.remote(t.Machine)
+
+	onlyFunc := t.Func != nil && t.Script == "" && prelude == ""
+	if !onlyFunc {
+		err = e.runScript(ctx, t, prelude, m.output)
+	}
+	if err == nil && t.Func != nil {
+		err = t.Func(ctx, m)
+	}
+
+	if failure, ok := errors.AsType[*host.ScriptError](err); ok && t.Check { // a check may explain itself on either stream
+		lines := slices.Collect(strings.Lines(host.Printable(m.output.String())))
+		failure.Output = strings.TrimSpace(strings.Join(lines[max(0, len(lines)-30):], "") + failure.Output)
+	}
+
+	return m.output.String(), err
+}
+
+func (e *Engine) runScript(ctx context.Context, t Task, prelude string, stdout io.Writer) error {
+	var inputs strings.Builder
 	for _, in := range t.Inputs {
-		var value strings.Builder
-		if err := e.run(ctx, in.Machine, in.Script, nil, &value); err != nil {
-			return "", fmt.Errorf("get %s from %s: %w", in.Name, label(in.Machine), err)
+		value, err := e.fetchInput(ctx, in)
+		if err != nil {
+			return fmt.Errorf("get %s from %s: %w", in.Name, label(in.Machine), err)
 		}
-		fmt.Fprintf(&inputs, "%s=%s\n", in.Name, shell.Quote(strings.TrimSuffix(value.String(), "\n")))
+
+		fmt.Fprintf(&inputs, "%s=%s\n", in.Name, shell.Quote(value))
 	}
 
 	script := inputs.String() + t.Script
@@ -136,22 +156,26 @@ func (e *Engine) attempt(ctx context.Context, t Task, prelude string) (output st
 	}
 
 	if t.Stdin == nil {
-		err = e.run(ctx, t.Machine, script, nil, &out)
-	} else {
-		err = e.withSource(ctx, t.Stdin, func(stdin io.Reader) error {
-			return e.run(ctx, t.Machine, script, stdin, &out)
-		})
-		if err == nil && t.Done == "" && !t.Check {
-			err = e.run(ctx, t.Machine, e.stampScript(t), nil, nil)
-		}
+		return e.run(ctx, t.Machine, script, nil, stdout)
 	}
 
-	if failure, ok := errors.AsType[*host.ScriptError](err); ok && t.Check { // a check may explain itself on either stream
-		lines := slices.Collect(strings.Lines(host.Printable(out.String())))
-		failure.Output = strings.TrimSpace(strings.Join(lines[max(0, len(lines)-30):], "") + failure.Output)
+	err := e.withSource(ctx, t.Stdin, func(stdin io.Reader) error {
+		return e.run(ctx, t.Machine, script, stdin, stdout)
+	})
+	if err != nil || !t.runsOnce() {
+		return err
 	}
 
-	return out.String(), err
+	return e.run(ctx, t.Machine, e.stampScript(t), nil, nil)
+}
+
+func (e *Engine) fetchInput(ctx context.Context, in Input) (string, error) {
+	if in.Value != nil {
+		return in.Value(ctx, e.remote(in.Machine))
+	}
+
+	value, err := e.remote(in.Machine).Output(ctx, in.Script)
+	return strings.TrimSuffix(value, "\n"), err
 }
 
 // withSource calls use with a source's stream. A failure of the source counts, even if use has succeeded.

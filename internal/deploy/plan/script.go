@@ -48,9 +48,11 @@ func (e *Engine) doneScript(t Task) string {
 		return e.variables(t.File) + isRemoved
 	case t.File != nil:
 		return e.isWritten(t.File) + t.Holds
+	case t.runsOnce():
+		return "printf %s " + stampText(t) + " | cmp -s - " + e.stamp(t) + "\n" + t.Holds
 	}
 
-	return "printf %s " + stampText(t) + " | cmp -s - " + e.stamp(t) + "\n" + t.Holds
+	return "false"
 }
 
 // guardScript returns a script that fails if the task would destroy something.
@@ -89,7 +91,7 @@ func (e *Engine) changeScript(t Task, prelude string) string {
 		body = e.removeScript(t.File)
 	case t.File != nil:
 		body = e.writeScript(t.File)
-	case t.Done == "":
+	case t.runsOnce():
 		body = "rm -f " + e.stamp(t) + "\n" + subshell(body)
 		if t.Stdin == nil { // a script can't tell whether its stream has broken off
 			body += "\n" + e.stampScript(t)

@@ -124,7 +124,10 @@ func TestPrintKeepsASecret(t *testing.T) {
 }
 
 // A rebootingShell has no connection at first.
-type rebootingShell struct{ calls int }
+type rebootingShell struct {
+	Shell // only Run is called
+	calls int
+}
 
 func (r *rebootingShell) Run(context.Context, string, io.Reader, io.Writer) error {
 	r.calls++
