@@ -41,7 +41,8 @@ key's line in authorized_keys begins with:
 }
 
 func newAppendOnlyCommand(env *ui.Env) *cobra.Command {
-	return &cobra.Command{
+	var asJSON bool
+	cmd := &cobra.Command{
 		Use:   "append-only FOLDER [DAYS|off]",
 		Short: "On the store: keep the servers from erasing their backups",
 		Long: `Show or set whether the repository in FOLDER is append-only. If it is, a key
@@ -64,9 +65,11 @@ prunes instead, and keeps all that it takes to go back DAYS, such as 30d.`,
 				}
 			}
 
-			return showAppendOnly(env, f, args[0])
+			return showAppendOnly(env, f, args[0], asJSON)
 		},
 	}
+
+	return ui.WithJSONFlag(cmd, &asJSON)
 }
 
 func setAppendOnly(f *served.Folder, text string) error {
@@ -77,10 +80,12 @@ func setAppendOnly(f *served.Folder, text string) error {
 	return f.SetDays(days)
 }
 
-func showAppendOnly(env *ui.Env, f *served.Folder, folder string) error {
+func showAppendOnly(env *ui.Env, f *served.Folder, folder string, asJSON bool) error {
 	switch p, err := f.Policy(); {
 	case err != nil:
 		return fmt.Errorf("%w: set the days again", err)
+	case asJSON:
+		return ui.WriteJSON(env.Stdout, p)
 	case p.Days == 0:
 		fmt.Fprintf(env.Stdout, "%s is not append-only.\n", folder)
 	default:
