@@ -55,7 +55,7 @@ needs_test-packages := ip=iproute2 debootstrap=debootstrap nsenter=util-linux qe
 needs_demo-lamp := $(needs_demo) debootstrap=debootstrap nsenter=util-linux
 needs_bench-lamp := $(needs_demo-lamp) wrk=wrk
 needs_debian13 := debootstrap=debootstrap unshare=util-linux
-needs_lint := git=git jq=jq
+needs_lint := git=git jq=jq shellcheck=shellcheck
 needs_web := node=nodejs npm=npm
 needs_browser := $(needs_web) ip=iproute2 nft=nftables sysctl=procps chromium=chromium fonts-inter fonts-noto-cjk \
 	curl=curl slapd=slapd krb5kdc=krb5-kdc kadmin.local=krb5-admin-server kinit=krb5-user
@@ -242,6 +242,7 @@ web-tools: setup-web
 .PHONY: lint vulnerabilities
 lint: setup-lint vulnerabilities ## check style, layers, common mistakes and vulnerabilities
 	$(golangci_lint) run
+	find internal/deploy -name '*.sh' -exec shellcheck {} +
 
 vulnerabilities: setup-lint build
 	scripts/vulnerabilities.sh bin/drover $(VULNDB)

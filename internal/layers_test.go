@@ -202,10 +202,10 @@ var layers = []layer{
 
 	{"deploy/site", []string{"text/english", "config/keyword", "agent/backup"}},
 	{"deploy/host", []string{"text/shell"}},
-	{"deploy/survey", []string{"text/english", "text/shell", "deploy/site", "deploy/host"}},
+	{"deploy/survey", []string{"text/english", "text/shell", "agent/wire", "deploy/site", "deploy/host"}},
 	{"deploy/plan", []string{"text/english", "text/shell", "sys/sleep", "deploy/host"}},
-	{"deploy/recipe", []string{"text/shell", "agent/wire", "deploy/site", "deploy/survey", "deploy/plan"}},
-	{"deploy/proof", []string{"text/shell", "deploy/site", "deploy/survey", "deploy/plan", "deploy/recipe"}},
+	{"deploy/recipe", []string{"text/shell", "daemon/status", "proxy/certs", "agent/wire", "agent/report", "agent/filesync", "agent/backup", "deploy/site", "deploy/host", "deploy/survey", "deploy/plan"}},
+	{"deploy/proof", []string{"text/shell", "daemon/status", "daemon/problem", "doctor", "console", "deploy/site", "deploy/survey", "deploy/plan", "deploy/recipe"}},
 	{"deploy", above},
 
 	{"lab", []string{"sys/ethtool", "sys/atomicfile", "sys/sleep", "sys/namespace", "sys/process", "sys/rtnl", "sys/sysctl", "lvs", "net/syncdaemon", "net/trust", "datapath/pins", "datapath", "agent/realserver"}},

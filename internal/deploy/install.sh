@@ -1,5 +1,7 @@
 # Installs Drover from the tar file on standard input. It has either drover.deb, or the program with the sources of
 # the package, of which this makes one: so apt knows Drover, and the package's own scripts upgrade what runs.
+: "${state?}" "${source?}" "${payload?}" "${release?}"
+
 work=/var/tmp/drover-deploy.$source
 rm -rf "$work"
 mkdir -m 700 "$work"

@@ -76,6 +76,16 @@ func TestRun(t *testing.T) {
 	}
 }
 
+// backups returns a machine's line with backups from these days of January.
+func backups(days ...int) string {
+	var entries []string
+	for _, day := range days {
+		entries = append(entries, fmt.Sprintf(`{"time": "2026-01-%02dT00:00:00Z"}`, day))
+	}
+
+	return "backups [" + strings.Join(entries, ",") + "]\n"
+}
+
 func TestStatus(t *testing.T) {
 	const director = `director {"vrrp": [{"state": "MASTER"}], "verdict": {"problems": [{"level": "warning", "what": "A", "why": "b", "advice": "c"},` +
 		`{"level": "warning", "code": "job_failed", "what": "J"}, {"level": "warning", "what": "A"}, {"level": "notice", "what": "D", "advice": "e"}]}}`
@@ -83,7 +93,7 @@ func TestStatus(t *testing.T) {
 	got := Status{Jobs: []JobStatus{{Name: "a"}}}
 
 	v.contacts[2].facts.Database = survey.Database{Running: true, Writable: true}
-	for i, answer := range []string{director, "", "job a 9 1\njob b 99 0\nbackup 2026-01-02T00:00:00Z\ndirector", "job a 8 0\nbackup 2026-01-01T00:00:00Z\nproblem 500"} {
+	for i, answer := range []string{director, "", "job a 9 1\njob b 99 0\n" + backups(2, 1) + "director", "job a 8 0\n" + backups(1) + "problem 500"} {
 		got.add(v.Site, v.contacts[i], answer)
 	}
 
@@ -112,7 +122,7 @@ func TestStatus(t *testing.T) {
 }
 
 func TestStatusWithoutBackup(t *testing.T) {
-	for _, answer := range []string{"", "backup 0001-01-01T00:00:00Z"} { // the second can't be read
+	for _, answer := range []string{"", "backups", `backups [{"id": "a"}]`} { // the last backup can't be read
 		v := session()
 		s := Status{Backup: time.Now()} // another machine has listed one
 		c := v.contacts[2]

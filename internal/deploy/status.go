@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
 	"github.com/drover-lvs/drover/internal/daemon/problem"
 	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/deploy/host"
@@ -57,7 +58,7 @@ const statusScript = `set +e
 cat ` + recipe.JobResults + `/* | sed 's/^/job /'
 find /run/drover-cron -type f -mmin +5 -printf 'running %f, since %TF %TR\n'
 [ -n "$(ls ` + plan.State + `/undo)" ] && echo run unfinished
-timeout 60 drover backup list --json | sed -n 's/^    "time": "\(.*\)",$/backup \1/p'
+printf 'backups %s\n' "$(timeout 60 drover backup list --json | tr -d '\n')"
 printf 'director %s\n' "$(timeout 15 drover status --json | tr -d '\n')"
 `
 
@@ -153,10 +154,8 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 			s.problem("%s: %s", c.Name, value)
 		case "run":
 			s.problem(unfinished)
-		case "backup":
-			if t, _ := time.Parse(time.RFC3339, value); t.After(newest) {
-				newest = t
-			}
+		case "backups":
+			newest = newestBackup(value)
 		case "director":
 			if c.Has(site.Director) {
 				m.Director = s.addVerdict(c.Name, value)
@@ -165,6 +164,22 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 	}
 
 	s.addBackup(c, newest)
+}
+
+// newestBackup returns the time of the newest backup in a list in JSON. It is zero if the list has none, or is no JSON.
+func newestBackup(list string) (newest time.Time) {
+	var backups []catalog.Backup
+	if json.Unmarshal([]byte(list), &backups) != nil {
+		return time.Time{}
+	}
+
+	for _, b := range backups {
+		if b.Time.After(newest) {
+			newest = b.Time
+		}
+	}
+
+	return newest
 }
 
 // addBackup adds the newest backup that a machine has listed. The agents' reports are not enough:
@@ -205,10 +220,7 @@ func (s *Status) addJob(machine, line string) {
 
 // addVerdict adds a director's problems, unless another has named them, and returns its state.
 func (s *Status) addVerdict(machine, text string) string {
-	var snapshot struct {
-		Verdict status.Verdict
-		VRRP    []struct{ State string }
-	}
+	var snapshot status.Snapshot
 	if json.Unmarshal([]byte(text), &snapshot) != nil || len(snapshot.VRRP) == 0 {
 		s.problem("The director on %s does not answer: run drover deploy apply.", machine)
 		return "stopped"

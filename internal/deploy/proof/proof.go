@@ -3,13 +3,20 @@
 package proof
 
 import (
+	"context"
+	"errors"
 	"slices"
+	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/console"
+	"github.com/drover-lvs/drover/internal/daemon/problem"
+	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/recipe"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
+	"github.com/drover-lvs/drover/internal/doctor/examine"
 	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
@@ -17,17 +24,6 @@ import (
 const settleTime = 90 * time.Second
 
 const pagesTitle = "Fetch a page from each server"
-
-// consoleSetUp prints what the first visit to a console needs, and nothing once the console has a user.
-const consoleSetUp = `text=$(drover console setup)
-case $text in *'already used'*) exit ;; esac
-echo "$text"
-echo 'For the same login on the other directors, then run here: drover console share'
-`
-
-// openPorts prints the cause of the doctor's notice site_open.
-const openPorts = `drover doctor --json | sed -n 's/^ *"why": "unless\( a firewall .*\)".*/Unless\1./p'
-`
 
 // Pages returns the first part of the proof, which shows that visitors are served. The machines must have names.
 func Pages(s site.Site, facts survey.Machines) plan.Plan {
@@ -58,13 +54,10 @@ func Health(s site.Site, facts survey.Machines) plan.Plan {
 	}
 
 	if !s.Closed {
-		open := check(directors[0], "list the open ports", openPorts)
-		open.Show = true
-		doctor.Tasks = append(doctor.Tasks, open)
+		doctor.Tasks = append(doctor.Tasks, report(directors[0], "list the open ports", "drover doctor", listOpenPorts))
 	}
 
-	setUp := check(directors[0], "show the console's set-up token", consoleSetUp)
-	setUp.Show = true
+	setUp := report(directors[0], "show the console's set-up token", "drover console setup", showConsoleSetUp)
 	phases := plan.Plan{backup, doctor, {Title: "Open the console", Tasks: []plan.Task{setUp}}}
 
 	return slices.DeleteFunc(phases, func(p plan.Phase) bool { return len(p.Tasks) == 0 })
@@ -72,6 +65,33 @@ func Health(s site.Site, facts survey.Machines) plan.Plan {
 
 func check(m site.Machine, title, script string) plan.Task {
 	return plan.Task{Title: title, Machine: m.Name, Script: script, Check: true, Retry: settleTime}
+}
+
+// report returns a check whose output is for the user.
+func report(m site.Machine, title, manual string, do plan.Func) plan.Task {
+	return plan.Task{Title: title, Machine: m.Name, Func: do, Manual: manual, Check: true, Show: true, Retry: settleTime}
+}
+
+// listOpenPorts shows the cause of the doctor's notice site_open.
+func listOpenPorts(ctx context.Context, m plan.Remote) error {
+	found, err := plan.Fetch[examine.Report](ctx, m, "drover doctor")
+	for _, p := range found.Findings {
+		if p.Code == problem.SiteOpen && p.Why != "" {
+			m.Printf("%s%s.\n", strings.ToUpper(p.Why[:1]), p.Why[1:])
+		}
+	}
+
+	return err
+}
+
+// showConsoleSetUp shows what the first visit to a console needs, and nothing once the console has a user.
+func showConsoleSetUp(ctx context.Context, m plan.Remote) error {
+	info, err := plan.Fetch[console.SetupInfo](ctx, m, "drover console setup")
+	if err != nil || info.Token == "" {
+		return err
+	}
+
+	return m.Show(ctx, "drover console setup\necho 'For the same login on the other directors, then run here: drover console share'")
 }
 
 func onlyRedirects(s site.Site) bool { return s.Closed && s.HTTPS != "" }
@@ -89,7 +109,7 @@ func ownPages(s site.Site, facts survey.Machines) []plan.Task {
 		task := check(m, "serve the site", recipe.PagesScript(s, m)+"each_app page \"$self\"\n")
 		if s.App == site.Existing && m.Name != model.Name {
 			task.Inputs = []plan.Input{{Name: "expected", Machine: model.Name, Script: recipe.PagesScript(s, model) + "virtual_hosts\n"}}
-			task.Script += "same_virtual_hosts " + shell.Quote(model.Name) + "\n"
+			task.Script += "same_virtual_hosts " + shell.Quote(model.Name) + ` "$expected"` + "\n"
 		}
 
 		tasks = append(tasks, task)
@@ -105,28 +125,63 @@ func ownPages(s site.Site, facts survey.Machines) []plan.Task {
 // another machine: one that is no director, or a director that stands by. If there is none, it is the active director.
 func throughVIP(s site.Site) []plan.Task {
 	clients := slices.DeleteFunc(slices.Clone(s.Machines), func(m site.Machine) bool { return m.Has(site.Web) })
-	call := []string{"from_outside"}
+	fromActive := false
 	if i := slices.IndexFunc(clients, func(m site.Machine) bool { return !m.Has(site.Director) }); i >= 0 {
 		clients = clients[i : i+1]
 	} else if len(clients) < 2 {
 		clients = s.With(site.Director)
-		call = []string{"from_active"}
+		fromActive = true
 	}
 
+	var servers []string
 	if s.Persistence == 0 { // otherwise one client reaches one server, and the doctor probes the others through the VIP
 		for _, m := range s.With(site.Web) {
-			call = append(call, m.Name)
+			servers = append(servers, m.Name)
 		}
 	}
 
 	var tasks []plan.Task
 	for _, m := range clients {
-		task := check(m, "reach the servers through the VIP", recipe.PagesScript(s, m)+shell.Quote(call...)+"\n")
+		pages := recipe.PagesScript(s, m)
+
+		task := check(m, "reach the servers through the VIP", "")
 		task.Show = true
+		if fromActive {
+			call := "from_active " + shell.Quote(servers...) + "\n"
+			task.Func = onActive(pages, call)
+			task.Manual = pages + "! holds_vip || " + call
+		} else {
+			task.Script = pages + "from_outside " + shell.Quote(servers...) + "\n"
+		}
+
 		tasks = append(tasks, task)
 	}
 
 	return tasks
+}
+
+// onActive returns the code that calls a function of the script pages, if the director holds the VIP. Any other
+// director must stand by.
+func onActive(pages, call string) plan.Func {
+	return func(ctx context.Context, m plan.Remote) error {
+		holdsVIP, err := m.Output(ctx, pages+"if holds_vip; then echo yes; fi")
+		if err != nil {
+			return err
+		}
+		if holdsVIP != "" {
+			return m.Show(ctx, pages+call)
+		}
+
+		routers, err := plan.Fetch[[]status.RouterStatus](ctx, m, "drover vrrp")
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(routers, func(r status.RouterStatus) bool { return r.State == status.StateBackup }) {
+			return errors.New("the director neither holds the VIP nor stands by: see drover vrrp")
+		}
+
+		return nil
+	}
 }
 
 // restore proves the newest backup, on a replica if one is known.

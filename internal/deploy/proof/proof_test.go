@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"net/netip"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/deploy/plan"
+	"github.com/drover-lvs/drover/internal/deploy/plan/plantest"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
 
@@ -16,11 +19,11 @@ import (
 const fakes = `set -eu
 ip() { echo "2: $holds inet 192.0.2.100/32"; }
 grep() { case $* in *accept_local*) [ "$accept" = 1 ] ;; *ip_vs) [ "$ipvs" = 1 ] ;; *) command grep "$@" ;; esac; }
-drover() { echo "$state"; }
+drover() { echo '[{"state": "'$state'"}]'; }
 curl() {
     case "$ipvs $*" in 1*'--interface 192.0.2.11'*) ;; 1* | *--interface*) return 28 ;; esac
     case $* in
-    *health*) echo $pool | cut -d ' ' -f $(($attempt % $(echo $pool | wc -w) + 1)) ;;
+    *health*) echo >>requests; echo $pool | cut -d ' ' -f $(($(wc -l <requests) % $(echo $pool | wc -w) + 1)) ;;
     *) printf %s "$code"; [ "$code" != 000 ] ;;
     esac
 }
@@ -37,7 +40,7 @@ func TestThroughVIP(t *testing.T) {
 		passes         bool
 	}{
 		"all answer":       {"", "from rs1, rs11.", true},
-		"one is missing":   {"pool=rs11", "from: rs1\n", false},
+		"one is missing":   {"pool=rs11", "from: rs1", false},
 		"the app fails":    {"code=500", "the status 500", false},
 		"no page":          {"code=404", "the status 404", false},
 		"the installer":    {"code='302 0 http://192.0.2.100/wp-admin/install.php'", "installer", false},
@@ -47,13 +50,14 @@ func TestThroughVIP(t *testing.T) {
 		"ip_vs":            {"ipvs=1 accept=1", "from rs1, rs11.", true},
 		"no accept_local":  {"ipvs=1 pool=", "can be a client", true},
 		"a BACKUP":         {"holds=lo state=BACKUP pool=", "", true},
-		"a director fails": {"holds=lo state=FAULT", "FAULT", false},
+		"a director fails": {"holds=lo state=FAULT", "nor stands by", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			script := "holds=eth0 ipvs=0 accept=0 state=MASTER pool='rs1 rs11' code=200\n" + row.settings + "\n" + fakes + throughVIP(s)[0].Script
-			out, err := exec.Command("sh", "-c", script).CombinedOutput()
-			if (err == nil) != row.passes || !strings.Contains(string(out), row.want) {
-				t.Errorf("got %v and %q, want success %v and %q", err, out, row.passes, row.want)
+			settings := "holds=eth0 ipvs=0 accept=0 state=MASTER pool='rs1 rs11' code=200\n" + row.settings + "\n"
+
+			got := plantest.New(t, settings+fakes).Run(throughVIP(s)[0])
+			if (got.Err == nil) != row.passes || !strings.Contains(got.Text(), row.want) {
+				t.Errorf("got %+v, want success %v and %q", got, row.passes, row.want)
 			}
 		})
 	}
@@ -77,8 +81,8 @@ func TestClientOfTheVIP(t *testing.T) {
 
 		var got []string
 		for _, task := range throughVIP(s) {
-			lines := strings.Split(strings.TrimSpace(task.Script), "\n")
-			got = append(got, task.Machine+" "+strings.Fields(lines[len(lines)-1])[0])
+			call := regexp.MustCompile(`(from_\w+) .*\n$`).FindStringSubmatch(task.Script + task.Manual)
+			got = append(got, task.Machine+" "+call[1])
 		}
 
 		if strings.Join(got, ", ") != want {
@@ -104,6 +108,28 @@ func TestProofOfPort80(t *testing.T) {
 		curl := "curl() { case $* in *'" + served + "'*) echo '200 ' ;; *) echo 308 https://192.0.2.100/ ;; esac; }\n"
 		if out, err := exec.Command("sh", "-euc", curl+ownPages(s, nil)[1].Script).CombinedOutput(); (err == nil) != passes {
 			t.Errorf("a page for %s: got %v and %q", served, err, out)
+		}
+	}
+}
+
+func TestReports(t *testing.T) {
+	const open = `{"findings": [{"code": "other", "why": "a"}, {"code": "site_open", "why": "unless b, visitors reach 22"}]}`
+
+	for name, row := range map[string]struct {
+		report       plan.Func
+		answer, want string
+	}{
+		"open ports":    {listOpenPorts, open, "^Unless b, visitors reach 22.\n$"},
+		"no open ports": {listOpenPorts, `{}`, "^$"},
+		"no report":     {listOpenPorts, ``, "drover doctor on rs1: unexpected end"},
+		"a token":       {showConsoleSetUp, `{"token": "T"}`, "^text\nFor the same login"},
+		"a user":        {showConsoleSetUp, `{"fingerprint": "F"}`, "^$"},
+	} {
+		fake := "drover() { case $* in *--json) echo '" + row.answer + "' ;; *) echo text ;; esac; }"
+
+		got := plantest.New(t, fake).Run(plan.Task{Check: true, Func: row.report}).Text()
+		if !regexp.MustCompile(row.want).MatchString(got) {
+			t.Errorf("%s: got %q, want %q", name, got, row.want)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func (r *recipe) agents() plan.Plan {
 		}
 
 		if r.App != site.None {
-			task.Guard = r.sshdGuard(m, "root", "the agents sync files", without(r.FileServers, m))
+			task.Guard = sshdGuard("root", "the agents sync files", without(r.FileServers, m))
 		}
 
 		phase.Tasks = append(phase.Tasks, on(m, task)...)

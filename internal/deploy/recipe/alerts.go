@@ -7,6 +7,7 @@ import (
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 const (
@@ -25,7 +26,7 @@ func (r *recipe) mail() plan.Plan {
 			Owner:    "mail:mail",
 			Secret:   true,
 			Content:  r.render("mail.conf", m),
-			Validate: r.render("mail-check.sh", m),
+			Validate: r.tryRelay(),
 		}
 
 		phase.Tasks = append(phase.Tasks, on(m,
@@ -44,6 +45,24 @@ func (r *recipe) mail() plan.Plan {
 	}
 
 	return plan.Plan{phase}
+}
+
+// tryRelay returns the command that fails unless the site's mail relay answers.
+func (r *recipe) tryRelay() string {
+	m := r.Mail
+	if m == nil {
+		return ""
+	}
+
+	words := []string{"msmtp", "--serverinfo", "--timeout=20", "--domain=" + m.Domain(), "--host=" + m.Host, fmt.Sprint("--port=", m.Port)}
+	if m.TLS {
+		words = append(words, "--tls")
+	}
+	if m.TLS && m.Port == 465 {
+		words = append(words, "--tls-starttls=off")
+	}
+
+	return shell.Quote(words...) + " >/dev/null"
 }
 
 func (r *recipe) webhooks() plan.Task {

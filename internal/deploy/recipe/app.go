@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
@@ -21,9 +22,6 @@ func (r *recipe) FirstOrigin() string {
 	return prefer(r.Web, func(m site.Machine) bool { return r.App == site.Existing && m.Address == r.From }).Name
 }
 
-// Primary returns the database server that takes writes.
-func (r *recipe) Primary() site.Machine { return r.primary }
-
 // isFresh reports whether no complete run has had the app.
 func (r *recipe) isFresh(a app) bool {
 	return !r.applied ||
@@ -41,14 +39,14 @@ func (r *recipe) installApps() (phases plan.Plan) {
 			continue
 		}
 
-		files := []plan.Task{{Title: "install the site's files", Done: "[ -s " + a.settings + " ]", Script: r.renderFor(string(a.Kind)+".sh", a)}}
+		files := []plan.Task{{Title: "install the site's files", Done: "[ -s " + a.settings + " ]", Script: r.installScript(a)}}
 		if a.Kind == site.Folder {
 			files = slices.Insert(files, 0, plan.Task{
 				Title:  "upload the folder",
 				Done:   "[ -L " + a.Root + " ]",
 				Stdin:  upload(a.source),
-				Script: r.renderFor("upload.sh", a),
-				Undo:   r.renderFor("upload-undo.sh", a),
+				Script: vars{"home": a.Home()}.script("link-public.sh", "upload.sh"),
+				Undo:   vars{"tree": a.Name, "home": a.Home(), "code": a.Code, "saved": savedFolder}.script("upload-undo.sh"),
 			})
 		}
 
@@ -63,19 +61,50 @@ func (r *recipe) installApps() (phases plan.Plan) {
 
 		phases = append(phases, phase)
 		if a.Kind == site.WordPress { // before the directors start, so that no visitor finds the installer
-			install := plan.Task{Title: "run WordPress's installer", Script: r.render("wordpress-install.sh", origin)}
-			phases = append(phases, plan.Phase{Title: "Install WordPress", Tasks: on(origin, install)})
+			phases = append(phases, plan.Phase{Title: "Install WordPress", Tasks: on(origin, r.runInstaller())})
 		}
 	}
 
 	return phases
 }
 
+// installScript returns the script that installs an app's files, apart from the owner's folder.
+func (r *recipe) installScript(a app) string {
+	switch a.Kind {
+	case site.WordPress:
+		return vars{"writer": r.WriterVIP}.script("wordpress.sh")
+	case site.Shop:
+		return vars{"writer": r.WriterVIP, "reader": r.ReaderVIP}.script("shop.sh")
+	}
+
+	return vars{"writer": r.WriterVIP, "reader": r.ReaderVIP, "home": a.Home(), "database": a.Database}.script("folder-settings.sh")
+}
+
+func (r *recipe) runInstaller() plan.Task {
+	v := vars{
+		"primary":       r.primary.Address,
+		"url":           r.URL(),
+		"email":         cmp.Or(r.Email, "admin@example.invalid"),
+		"password_file": passwordFile,
+	}
+
+	return plan.Task{Title: "run WordPress's installer", Script: v.script("wordpress-install.sh")}
+}
+
 func (r *recipe) createDatabase(a app, origin site.Machine) plan.Task {
+	v := vars{
+		"engine":   r.Engine(),
+		"database": a.Database,
+		"subnet":   r.Subnet(),
+		"grants":   a.Grants,
+		"schema":   a.schema,
+		"home":     a.Home(),
+	}
+
 	task := plan.Task{
 		Title:  "create the site's database",
 		Inputs: []plan.Input{{Name: "password", Machine: origin.Name, Script: a.password + " " + a.settings}},
-		Script: r.renderFor("database.sh", a),
+		Script: v.script("database.sh"),
 		// The grant comes last. After an interrupted run, another server may be the primary.
 		Done: r.Engine() + ` -NBe "SHOW GRANTS FOR ` + a.Database + `@'` + r.Subnet() + `'" | grep -q '` + a.Database + ".\\.\\*'",
 	}
@@ -101,13 +130,10 @@ func (r *recipe) wordPressAddress() plan.Plan {
 	}
 
 	set := func(url string) string {
-		return "mark=" + mark + " url=" + quote(url) + "\n" + r.render("wordpress-address.sh", r.origin)
+		return r.Layout().Enter() + "\n" + vars{"mark": mark, "url": url}.script("wordpress-address.sh")
 	}
 	task.Script = set(r.URL())
 	task.Undo = set(URL(r.former))
 
 	return plan.Plan{{Title: "Set the site's address", Undoable: r.undoable, Tasks: on(r.origin, task)}}
 }
-
-// PasswordFile is for the templates.
-func (*recipe) PasswordFile() string { return passwordFile }

@@ -1,11 +1,15 @@
 package recipe
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/backup/catalog"
+	"github.com/drover-lvs/drover/internal/agent/backup/served"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
@@ -14,6 +18,10 @@ import (
 const (
 	backupKey   = "/etc/drover/backup.ssh"
 	backupHosts = "/etc/drover/backup.known_hosts"
+
+	storeFolder = "/srv/backups/site"
+	// storeOptions are the options in authorized_keys that confine a key to the repository.
+	storeOptions = `restrict,command="/usr/sbin/drover backup serve ` + storeFolder + `"`
 )
 
 // A repository is the place of the backups, with the lines of its block in drover.conf.
@@ -26,7 +34,7 @@ type repository struct {
 func (r *recipe) Repository() repository {
 	switch {
 	case r.Backups == "":
-		place := "ssh://backups@" + r.SSH(r.With(site.Backup)[0]) + "/srv/backups/site"
+		place := "ssh://backups@" + r.SSH(r.With(site.Backup)[0]) + storeFolder
 		return repository{place, []string{"key " + backupKey, "known_hosts " + backupHosts}}
 	case strings.HasPrefix(r.Backups, "s3://"):
 		return repository{r.Backups, []string{"endpoint " + r.S3Endpoint, "credentials /etc/drover/s3"}}
@@ -87,11 +95,6 @@ func (r *recipe) backupStore() plan.Plan {
 	return plan.Plan{{Title: title, Rolling: true, Tasks: tasks}, {Title: "Hand out the key for backups", Undoable: SameMachines(r.Site, r.facts), Tasks: trust}}
 }
 
-// StoreOptions returns the options in authorized_keys that confine a key to the repository.
-func (*recipe) StoreOptions() string {
-	return `restrict,command="/usr/sbin/drover backup serve /srv/backups/site"`
-}
-
 // acceptBackups returns the task that makes the store accept the database servers' keys, and no other.
 func (r *recipe) acceptBackups(store site.Machine) plan.Task {
 	task := plan.Task{Title: "accept backups by SFTP"}
@@ -103,32 +106,51 @@ func (r *recipe) acceptBackups(store site.Machine) plan.Task {
 		variables = append(variables, "$"+name)
 	}
 
-	known := "keys=" + quote(strings.Join(keys, "\n")) + "\n"
-	task.Done = known + r.render("store-done.sh", store)
-	task.Guard = r.sshdGuard(store, "backups", "the agents store backups", r.Databases)
+	known := vars{"keys": strings.Join(keys, "\n"), "options": storeOptions}
+	task.Done = known.script("store-done.sh")
+	task.Guard = sshdGuard("backups", "the agents store backups", r.Databases)
 	if !r.wasStore(store) {
-		task.Guard = known + r.render("store-guard.sh", store) + task.Guard
+		task.Guard = known.script("store-guard.sh") + task.Guard
 	}
 
-	task.Script = `keys="` + strings.Join(variables, "\n") + "\"\n" + r.render("store.sh", store)
+	task.Script = `keys="` + strings.Join(variables, "\n") + "\"\n" + vars{"options": storeOptions}.script("store.sh")
 	return task
 }
 
-// setAppendOnly returns the task that gives the repository the site's policy. Its Done test reads the policy in force.
+const appendOnlyCommand = "/usr/sbin/drover backup append-only " + storeFolder
+
+// setAppendOnly returns the task that gives the repository the site's policy, unless that is in force.
 func (r *recipe) setAppendOnly() plan.Task {
-	const command = "/usr/sbin/drover backup append-only /srv/backups/site"
+	days := *r.AppendOnly
+
 	title := "end append-only, and delete its history"
-	state := " is not append-only"
-	if days := *r.AppendOnly; days > 0 {
+	if days > 0 {
 		title = "make the backups append-only for " + r.AppendOnlyText()
-		state = fmt.Sprintf(" keeps %d day", days)
 	}
 
 	return plan.Task{
 		Title:  title,
-		Done:   command + " | tr -d , | grep -qF " + quote(state), // the command writes 3,650
-		Script: command + " " + r.AppendOnlyText() + "\n",
+		Script: appendOnlyCommand + " " + r.AppendOnlyText() + "\n",
+		Skip: func(ctx context.Context, m plan.Remote) (bool, error) {
+			return hasPolicy(ctx, m, days), nil
+		},
 	}
+}
+
+// hasPolicy reports whether the store is known to keep its history for this many days.
+func hasPolicy(ctx context.Context, m plan.Remote, days int) bool {
+	if policy, err := plan.Fetch[served.Policy](ctx, m, appendOnlyCommand); err == nil {
+		return policy.Days == days
+	}
+
+	// Drover 0.4.0 has no --json here, and writes 3,650.
+	state := fmt.Sprintf(" keeps %d day", days)
+	if days == 0 {
+		state = " is not append-only"
+	}
+
+	text, err := m.Output(ctx, appendOnlyCommand)
+	return err == nil && strings.Contains(strings.ReplaceAll(text, ",", ""), state)
 }
 
 // wasStore reports whether the machine stored the backups after the last complete run.
@@ -157,6 +179,23 @@ func (r *recipe) repositoryGuard() string {
 	return "[ -d " + quote(r.Backups) + " ]" + fail("The folder "+r.Backups+" for the backups is missing.", "Mount the same folder on each database server.")
 }
 
+// findBackup fails unless the repository has a backup, which the site's key opens if it has one.
+func (r *recipe) findBackup(ctx context.Context, m plan.Remote) error {
+	backups, err := plan.Fetch[[]catalog.Backup](ctx, m, "drover backup list")
+	if err != nil {
+		return err
+	}
+
+	fits := func(b catalog.Backup) bool {
+		return r.Recipient == "" || slices.Contains(strings.Fields(b.Recipients), r.Recipient)
+	}
+	if !slices.ContainsFunc(backups, fits) {
+		return errors.New("there is no backup")
+	}
+
+	return nil
+}
+
 // backups takes the first backup by hand, and then leaves them to the agents.
 func (r *recipe) backups() plan.Plan {
 	if len(r.Databases) == 0 {
@@ -166,13 +205,10 @@ func (r *recipe) backups() plan.Plan {
 	first := plan.Phase{Title: "Take the first backup", Tasks: on(prefer(without(r.Databases, r.primary), r.isOld), plan.Task{
 		Title:  "take a full backup",
 		Retry:  settleTime,
-		Done:   `drover backup list --json | grep -q '"id"'`,
+		Skip:   succeeds(r.findBackup),
 		Script: "drover backup run full\n",
 	})}
 
-	if r.Recipient != "" {
-		first.Tasks[0].Done = "drover backup list --json | grep -qF " + r.Recipient
-	}
 	if r.applied { // the backups may have a new place or key
 		return plan.Plan{first}
 	}

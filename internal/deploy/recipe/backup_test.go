@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
+	"github.com/drover-lvs/drover/internal/deploy/plan/plantest"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
 	"github.com/drover-lvs/drover/test/need"
@@ -86,21 +87,23 @@ func TestAppendOnlyPlan(t *testing.T) {
 	}
 }
 
-// TestStoreCommands in internal/cli/backupcmd has the same answers.
-func TestAppendOnlyIsDoneIfTheStoreSaysSo(t *testing.T) {
-	answers := map[int]string{
+// Drover 0.4.0 has only this text.
+func TestAppendOnlyOfAnOlderStore(t *testing.T) {
+	texts := map[int]string{
 		0: "is not append-only.", 1: "is append-only, and keeps 1 day.", 3: "is append-only, and keeps 3 days.",
 		30: "is append-only, and keeps 30 days.", 3650: "is append-only, and keeps 3,650 days.",
 	}
 
 	s := newScene(site.Shop, 2)
-	run := inFolder(t, "/srv/backups")
-	for desired := range answers {
+	for desired := range texts {
 		s.AppendOnly = &desired
-		done := strings.ReplaceAll(newRecipe(s.Site, s.facts).setAppendOnly().Done, "/usr/sbin/drover", "drover")
-		run(false, "drover() { false; }\n"+done)
-		for actual, answer := range answers {
-			run(actual == desired, `drover() { [ $# = 3 ] && echo "$3 `+answer+`"; }`+"\n"+done)
+		task := newRecipe(s.Site, s.facts).setAppendOnly()
+
+		for actual, text := range texts {
+			got := plantest.New(t, `drover() { [ "${4:-}" != --json ] && echo "$3 `+text+`"; }`).Run(task)
+			if got.Ran != (actual != desired) || got.Err != nil {
+				t.Errorf("%d days in place of %d: got %+v", actual, desired, got)
+			}
 		}
 	}
 }

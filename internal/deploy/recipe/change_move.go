@@ -54,12 +54,7 @@ func (r *recipe) moveDatabases() plan.Plan {
 		Script: "drover " + r.Engine() + " init --accounts\n",
 	}
 
-	open := plan.Task{
-		Title:  "see that the primary takes writes",
-		Done:   "false",
-		Retry:  settleTime,
-		Script: r.takeOverDatabase(),
-	}
+	open := r.takeOverDatabase("see that the primary takes writes")
 
 	return plan.Plan{{Title: "Move the database servers", Rolling: true, Tasks: append(each(old, accounts), on(r.primary, open)...)}}
 }

@@ -1,12 +1,16 @@
 package recipe
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 const (
@@ -14,20 +18,12 @@ const (
 	isNoMember   = "! " + isMember
 )
 
-// findMember sets $id to the ID of the member with $name and $address, or to nothing.
-const findMember = `machines=$(drover cluster status --json)
-id=$(echo "$machines" | awk -F '"' -v name="$name" -v address="$address:" '
-    $2 == "id" {id = $4}
-    $2 == "name" {named = $4 == name}
-    $2 == "address" && named && index($4, address) == 1 {print id}')
-`
-
 // retire takes a running machine out without a failed request. Its files and its database stay on its disk.
 func (r *recipe) retire(m site.Machine) plan.Plan {
 	self := site.Machine{Name: LeavingName(m)}
 	var tasks []plan.Task
 	add := func(t plan.Task) {
-		t.Done = "if " + isNoMember + "; then exit 0; fi\n" + t.Done
+		t.Done = "if " + isNoMember + "; then exit 0; fi\n" + cmp.Or(t.Done, "false")
 		tasks = append(tasks, on(self, t)...)
 	}
 
@@ -43,18 +39,18 @@ func (r *recipe) retire(m site.Machine) plan.Plan {
 	if m.Has(site.Web) || m.Has(site.Database) {
 		add(plan.Task{
 			Title:  "let its connections end",
-			Done:   "false",
 			Retry:  settleTime,
-			Script: "rm -f " + cronFile + "\n" + r.render("drain-to-leave.sh", m),
+			Script: "rm -f " + cronFile + "\n",
+			Func:   r.drain(handOverAndDrain, noDirector), // it may have failed to join
+			Manual: "rm -f " + cronFile + "\n" + handOverAndDrain,
 		})
 
 		if r.App != site.None {
-			add(plan.Task{
-				Title:  "hand the files over to " + r.origin.Name,
-				Done:   "false",
-				Retry:  settleTime,
-				Script: "drover files sync\n" + r.moveOrigins(m, ""),
-			})
+			task := r.moveOrigins("hand the files over to "+r.origin.Name, m, "")
+			task.Retry = settleTime
+			task.Script = "drover files sync\n"
+			task.Manual = task.Script + task.Manual
+			add(task)
 		}
 	}
 
@@ -78,58 +74,101 @@ func (r *recipe) retire(m site.Machine) plan.Plan {
 
 	last = append(last,
 		plan.Task{Title: "leave the cluster", Done: isNoMember, Retry: settleTime, Script: "drover cluster leave\n"},
-		plan.Task{Title: "stop Drover, and keep the data", Done: "false", Script: r.render("retire.sh", m)},
+		plan.Task{Title: "stop Drover, and keep the data", Done: "false", Script: r.retireScript(m)},
 	)
 
 	return plan.Plan{
 		{Title: "Take " + m.Name + " out of service", Tasks: tasks},
-		{Title: "Take " + m.Name + " out of the pools", Rolling: true, Tasks: r.leaveOutOfPools(m, "")},
+		{Title: "Take " + m.Name + " out of the pools", Rolling: true, Tasks: r.leaveOutOfPools(m)},
 		{Title: "Remove " + m.Name, Tasks: on(self, last...)},
 	}
 }
 
+// retireScript returns the script that stops all that deploy has started on a machine.
+func (r *recipe) retireScript(m site.Machine) string {
+	v := vars{"engine": "", "is_director": m.Has(site.Director), "is_store": m.Has(site.Backup)}
+	if m.Has(site.Database) {
+		v["engine"] = r.Engine()
+	}
+
+	return v.script("retire.sh")
+}
+
 // removeDead removes a machine that does not answer. Its last step ends the machine's membership,
 // after which no step is needed.
-func (r *recipe) removeDead(m site.Machine) plan.Plan {
-	find := fmt.Sprintf("name=%s address=%v\n%s", quote(m.Name), m.Address, findMember)
-	removed := find + "if [ -z \"$id\" ]; then exit 0; fi\n"
-	confirm := plan.Task{
-		Title: "find that it is down",
-		Check: true,
-		Done:  removed + "false",
-		Guard: r.render("dead-guard.sh", m),
-	}
+func (r *recipe) removeDead(dead site.Machine) plan.Plan {
+	confirm := on(r.Directors[0], plan.Task{
+		Title:     "find that it is down",
+		Check:     true,
+		Guard:     vars{"name": dead.Name, "address": dead.Address, "destination": dead.Destination()}.script("dead-guard.sh"),
+		GuardFunc: hasQuorumWithout(dead),
+	})
 
-	var tasks []plan.Task
-	if m.Has(site.Database) {
-		tasks = append(tasks, on(r.primary, plan.Task{
-			Title:  "see that a server takes writes",
-			Done:   removed + "false",
-			Retry:  settleTime,
-			Script: r.takeOverDatabase(),
-		})...)
+	var takeOver []plan.Task
+	if dead.Has(site.Database) {
+		takeOver = on(r.primary, r.takeOverDatabase("see that a server takes writes"))
 	}
-
-	if len(r.FileServers) > 0 && (m.Has(site.Web) || m.Has(site.Database)) {
-		tasks = append(tasks, on(r.origin, plan.Task{
-			Title:  "take over the files",
-			Done:   removed + "false",
-			Script: r.moveOrigins(m, " --force"),
-		})...)
+	if len(r.FileServers) > 0 && (dead.Has(site.Web) || dead.Has(site.Database)) {
+		takeOver = append(takeOver, on(r.origin, r.moveOrigins("take over the files", dead, " --force"))...)
 	}
+	takeOver = append(takeOver, r.leaveOutOfPools(dead)...)
 
-	tasks = append(tasks, r.leaveOutOfPools(m, removed)...)
-	remove := plan.Task{
-		Title:  "remove " + m.Name + " from the cluster",
-		Done:   removed + "false",
+	remove := on(r.Directors[0], plan.Task{
+		Title:  "remove " + dead.Name + " from the cluster",
 		Retry:  settleTime,
-		Script: find + "drover cluster remove \"$id\"\n",
+		Func:   removeMember(dead),
+		Manual: "drover cluster remove " + dead.Name,
+	})
+
+	isRemoved := func(ctx context.Context, m plan.Remote) (bool, error) {
+		id, err := memberID(ctx, m, dead)
+		return err == nil && id == "", nil // the plan may yet have to start this machine's agent
+	}
+	for _, tasks := range [][]plan.Task{confirm, takeOver, remove} {
+		for i := range tasks {
+			tasks[i].Skip = isRemoved
+		}
 	}
 
 	return plan.Plan{
-		{Title: "Look for " + m.Name, Tasks: on(r.Directors[0], confirm)},
-		{Title: "Take over from " + m.Name + ", which does not answer", Rolling: true, Tasks: tasks},
-		{Title: "Remove " + m.Name, Tasks: on(r.Directors[0], remove)},
+		{Title: "Look for " + dead.Name, Tasks: confirm},
+		{Title: "Take over from " + dead.Name + ", which does not answer", Rolling: true, Tasks: takeOver},
+		{Title: "Remove " + dead.Name, Tasks: remove},
+	}
+}
+
+// memberID returns a machine's ID in the cluster, or "" if it is no member. A successor may have its name or its
+// address, but not both.
+func memberID(ctx context.Context, m plan.Remote, machine site.Machine) (string, error) {
+	c, err := clusterStatus(ctx, m)
+	for _, member := range c.Members {
+		if member.Name == machine.Name && strings.HasPrefix(member.Address, machine.Address.String()+":") {
+			return member.ID, nil
+		}
+	}
+
+	return "", err
+}
+
+func removeMember(machine site.Machine) plan.Func {
+	return func(ctx context.Context, m plan.Remote) error {
+		id, err := memberID(ctx, m, machine)
+		if err != nil || id == "" {
+			return err
+		}
+
+		return change("drover cluster remove "+quote(id))(ctx, m)
+	}
+}
+
+func hasQuorumWithout(dead site.Machine) plan.Func {
+	return func(ctx context.Context, m plan.Remote) error {
+		c, err := clusterStatus(ctx, m)
+		if err != nil || c.Quorum {
+			return err
+		}
+
+		return fmt.Errorf("the cluster has no quorum without %s.\nIf %[1]s is really down, run here: drover cluster recover", dead.Name)
 	}
 }
 
@@ -138,35 +177,81 @@ func (r *recipe) takesWrites() string {
 	return `[ "$(` + r.Engine() + ` -NBe 'SELECT @@read_only + 0')" = 0 ]`
 }
 
-// takeOverDatabase returns the commands of the guide for a dead server. failover refuses if it could lose a commit.
-func (r *recipe) takeOverDatabase() string {
-	script := fmt.Sprintf("drover %s status --json | grep -q '\"writable\": true' || drover %[1]s failover\n", r.Engine())
+// takeOverDatabase returns a task with the guide's commands for a dead server. failover refuses if it could lose a commit.
+func (r *recipe) takeOverDatabase(title string) plan.Task {
+	command := "drover " + r.Engine()
+
+	var alone string
 	if len(r.Databases) == 1 {
-		script += "drover " + r.Engine() + " alone --force\n"
+		alone = command + " alone --force\n"
 	}
-	return script
+
+	takeOver := func(ctx context.Context, m plan.Remote) error {
+		s, err := plan.Fetch[wire.DatabaseStatus](ctx, m, command+" status")
+		if err != nil {
+			return err
+		}
+
+		script := ":\n"
+		if !slices.ContainsFunc(s.Servers, func(server wire.DatabaseServer) bool { return server.Writable }) {
+			script = command + " failover\n"
+		}
+
+		return change(script+alone)(ctx, m)
+	}
+
+	return plan.Task{
+		Title:  title,
+		Retry:  settleTime,
+		Func:   takeOver,
+		Manual: "# If no server takes writes:\n" + command + " failover\n" + alone,
+	}
 }
 
-// moveOrigins returns the commands that move each tree whose origin is m.
-func (r *recipe) moveOrigins(m site.Machine, flags string) string {
-	var script strings.Builder
-	for _, t := range r.Trees() {
-		fmt.Fprintf(&script, "tree=\n! grep -q 'tree %s {' %s || ", t.Name, agentFile) // this run may be about to add it
-		fmt.Fprintf(&script, "tree=$(drover files status %s --json)\nif echo \"$tree\" | grep -q %s; then\n    drover files move-origin %[1]s %[3]s%s\nfi\n",
-			quote(t.Name), quote(`"origin": *"`+m.Name+`"`), quote(r.origin.Name), flags)
+// moveOrigins returns a task that moves each tree whose origin is the machine from.
+func (r *recipe) moveOrigins(title string, from site.Machine, flags string) plan.Task {
+	trees := r.Trees()
+	command := func(t tree) string {
+		return shell.Quote("drover", "files", "move-origin", t.Name, r.origin.Name) + flags + "\n"
 	}
 
-	return script.String()
+	task := plan.Task{Title: title, Manual: "# For each tree whose origin is " + from.Name + ":\n"}
+	for _, t := range trees {
+		task.Manual += command(t)
+	}
+
+	task.Func = func(ctx context.Context, m plan.Remote) error {
+		config, err := m.Output(ctx, "[ ! -e "+agentFile+" ] || cat "+agentFile)
+		if err != nil {
+			return err
+		}
+
+		for _, t := range trees {
+			if !strings.Contains(config, "tree "+t.Name+" {") { // this run is about to add it
+				continue
+			}
+
+			origin, err := originOf(ctx, m, t.Name)
+			if err == nil && origin == from.Name {
+				err = change(command(t))(ctx, m)
+			}
+			if err != nil {
+				return err
+			}
+		}
+
+		return nil
+	}
+
+	return task
 }
 
 // leaveOutOfPools writes the directors' files without m. New machines enter them later, when they can serve.
-// skip is the start of the tasks' Done tests.
-func (r *recipe) leaveOutOfPools(m site.Machine, skip string) (tasks []plan.Task) {
+func (r *recipe) leaveOutOfPools(m site.Machine) (tasks []plan.Task) {
 	for _, t := range r.directors()[0].Tasks {
 		if t.File != nil {
 			t.Title = "leave " + m.Name + " out of keepalived.conf"
-			t.Done = fmt.Sprintf("%s[ ! -e %s/pending%s ]\n! grep -qwF %v %[3]s",
-				skip, plan.State, directorFile, m.Address)
+			t.Done = fmt.Sprintf("[ ! -e %s/pending%s ]\n! grep -qwF %v %[2]s", plan.State, directorFile, m.Address)
 
 			if slices.Contains(r.Keep, directorFile) {
 				t.File = nil

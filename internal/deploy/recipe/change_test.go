@@ -152,16 +152,3 @@ func TestMovedPrimary(t *testing.T) {
 		t.Error(diff)
 	}
 }
-
-func TestLeavingServerCountsItsOwnConnections(t *testing.T) {
-	s := newScene(site.Shop, 2)
-	script := `said=$0 sockets=$1; drover() { echo "$said"; false; }; ss() { echo "$sockets"; }` + "\n" + newRecipe(s.Site, s.facts).render("drain-to-leave.sh", s.Machines[0])
-	for row, leaves := range map[[2]string]bool{
-		{"rs1 still has open connections", ""}: true, {"rs1 still has open connections", "ESTAB"}: false,
-		{"no director asks this agent", ""}: true, {"rs1 can't spare this server", ""}: false,
-	} {
-		if out, err := exec.Command("sh", "-euc", script, row[0], row[1]).CombinedOutput(); (err == nil) != leaves {
-			t.Errorf("%q: %v: %s", row, err, out)
-		}
-	}
-}

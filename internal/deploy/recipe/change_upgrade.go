@@ -1,20 +1,13 @@
 package recipe
 
 import (
+	"context"
 	"slices"
 
+	"github.com/drover-lvs/drover/internal/daemon/status"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
-
-// allUp succeeds if the cluster has a quorum, and each of its machines is up. Other warnings don't hold an upgrade up.
-const allUp = `machines=$(drover cluster status --json)
-case $machines in
-    *'"present": false'* | *'"quorum": false'* | *'"vote": "silent"'*) drover cluster status; exit 1 ;;
-esac
-`
-
-const hasVRRP = "drover vrrp | grep -E '^ *site .*(MASTER|BACKUP)'\n"
 
 // mastersLast returns the machines in the order that moves the VIPs least often.
 func (r *recipe) mastersLast() []site.Machine {
@@ -29,9 +22,13 @@ func (r *recipe) mastersLast() []site.Machine {
 func handOverVIPs() plan.Task {
 	return plan.Task{
 		Title:  "hand the VIPs over",
-		Done:   "! drover vrrp | grep -q '^ *site .*MASTER'",
+		Done:   "! systemctl --quiet is-active drover",
 		Retry:  settleTime,
 		Script: "drover failover site --for 15m --reason 'drover deploy'\n",
+		Skip: func(ctx context.Context, m plan.Remote) (bool, error) {
+			state, err := vrrpState(ctx, m)
+			return state != status.StateMaster, err
+		},
 	}
 }
 
@@ -48,7 +45,14 @@ func (r *recipe) upgrade(installs []plan.Task) plan.Plan {
 			continue
 		}
 
-		wait := plan.Task{Title: "wait until all machines are up", Check: true, Retry: settleTime, Script: allUp}
+		wait := plan.Task{
+			Title:  "wait until all machines are up",
+			Check:  true,
+			Retry:  settleTime,
+			Func:   allUp,
+			Manual: "drover cluster status --check",
+		}
+
 		tasks := []plan.Task{wait}
 		if m.Has(site.Director) && len(r.Directors) > 1 {
 			tasks = append(tasks, handOverVIPs())
@@ -56,7 +60,7 @@ func (r *recipe) upgrade(installs []plan.Task) plan.Plan {
 
 		wait.Title = "wait until it is back"
 		if m.Has(site.Director) {
-			wait.Script += hasVRRP
+			wait.Func = inOrder(allUp, runsVRRP)
 		}
 
 		install := installs[i]
@@ -70,7 +74,7 @@ func (r *recipe) upgrade(installs []plan.Task) plan.Plan {
 		}
 
 		if len(r.FileServers) > 0 && m.Has(site.Web) {
-			install.Guard += r.render("setuid-guard.sh", m)
+			install.Guard += arguments(r.Layout().paths()...) + scripts("setuid-guard.sh")
 		}
 
 		phase.Tasks = append(phase.Tasks, on(m, append(tasks, install, wait)...)...)

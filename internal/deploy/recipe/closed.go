@@ -54,7 +54,7 @@ func (r *recipe) redirect(m site.Machine) plan.Task {
 		task.Title = "serve port 80 again"
 		task.File.Absent = true
 	} else if r.HTTPS == acme && !slices.Contains(r.Keep, proxyFile) {
-		task.Guard += r.render("redirect-guard.sh", m)
+		task.Guard += arguments(r.Names()...) + vars{"service": r.Service()}.script("redirect-guard.sh")
 	}
 
 	return task

@@ -92,7 +92,7 @@ func TestRedirectStrandsNoName(t *testing.T) {
 		must.NoError(t, os.WriteFile(folder+"/sites-enabled", []byte(row.line), 0o600))
 
 		task := newRecipe(s.Site, s.facts).redirect(s.Machines[0])
-		out, err := exec.Command("sh", "-euc", strings.ReplaceAll(task.Guard, "/etc/apache2", folder)).CombinedOutput()
+		out, err := exec.Command("sh", "-euc", strings.NewReplacer("/etc/apache2", folder, "/etc/$service", folder).Replace(task.Guard)).CombinedOutput()
 		if (err != nil) != row.stops || !strings.HasPrefix(task.File.Then, "a2enmod") {
 			t.Errorf("%s: %v: %s, and then %s", name, err, out, task.File.Then)
 		}

@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"context"
 	"fmt"
 	"strings"
 
@@ -39,13 +40,28 @@ func (r *recipe) cluster() plan.Plan {
 		phase.Tasks = append(phase.Tasks, on(m, plan.Task{
 			Title:  "join the cluster",
 			Done:   joined,
-			Inputs: []plan.Input{{Name: "token", Machine: founder.Name, Script: "drover cluster token --role " + r.clusterRoles(m) + " | tail -n 1"}},
+			Inputs: []plan.Input{joinToken(founder, r.clusterRoles(m))},
 			Script: fmt.Sprintf("%secho \"$token\" | drover cluster join %s %v -\n",
 				resumeJoin, identityFlags(m), founder.Address),
 		})...)
 	}
 
 	return plan.Plan{phase}
+}
+
+// joinToken returns the input $token, with which one machine joins in these roles.
+func joinToken(founder site.Machine, roles string) plan.Input {
+	command := "drover cluster token --role " + roles
+
+	return plan.Input{
+		Name:    "token",
+		Machine: founder.Name,
+		Script:  command + " | tail -n 1",
+		Value: func(ctx context.Context, m plan.Remote) (string, error) {
+			invitation, err := plan.Fetch[struct{ Token string }](ctx, m, command)
+			return invitation.Token, err
+		},
+	}
 }
 
 func identityFlags(m site.Machine) string {

@@ -1,6 +1,9 @@
 package recipe
 
 import (
+	"fmt"
+	"strings"
+
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 )
@@ -12,14 +15,28 @@ const (
 	JobResults = wire.JobResults
 )
 
-// CronScript and JobResults are for the templates.
+// CronScript is for the templates.
 func (*recipe) CronScript() string { return cronScript }
-func (*recipe) JobResults() string { return JobResults }
 
-// AsApp returns the line that runs a command of the owner's as www-data. The pipe is that user's,
+// asApp returns the line that runs a command of the owner's as www-data. The pipe is that user's,
 // so it can open /dev/stderr.
-func (*recipe) AsApp(command string) string {
+func asApp(command string) string {
 	return `runuser -u www-data -- bash -o pipefail -c 'sh -c "$0" 2>&1 </dev/null | cat' ` + quote(command)
+}
+
+// jobsScript returns the script that cron runs with a job's name.
+func (r *recipe) jobsScript() string {
+	var text strings.Builder
+	text.WriteString("#!/bin/sh\n# Written by drover deploy, from site.conf.\nrun_job() {\n    case $1 in\n")
+
+	for _, a := range r.Apps {
+		for _, job := range a.Jobs {
+			fmt.Fprintf(&text, "    '%s')\n        %s &&\n            %s ;;\n", job.Name, a.Enter(), asApp(job.Command))
+		}
+	}
+
+	text.WriteString("    *) exit 1 ;;\n    esac\n}\n\n")
+	return text.String() + vars{"results": JobResults}.script("cron.sh")
 }
 
 // cron installs the jobs on every web server. The one that gets a job's lock runs it. The commands
@@ -30,7 +47,7 @@ func (r *recipe) cron() plan.Plan {
 		optional("the jobs' script", wanted, plan.Task{File: &plan.File{
 			Path:    cronScript,
 			Mode:    0o755,
-			Content: r.render("cron.sh", r.origin),
+			Content: r.jobsScript(),
 		}}),
 		optional("the crontab", wanted, plan.Task{File: &plan.File{
 			Path:    cronFile,

@@ -48,10 +48,10 @@ func (r *recipe) rootPassword() plan.Plan {
 	return plan.Plan{{Title: "Hand out the password of the database's root", Tasks: each(r.Databases, plan.Task{
 		Title:  "store root's password",
 		Done:   "[ -s " + r.RootPasswordFile() + " ]",
-		Script: r.render("password.sh", r.primary),
+		Script: vars{"primary": r.primary.Name, "password_file": r.RootPasswordFile()}.script("root-password.sh", "password.sh"),
 		Inputs: []plan.Input{
 			{Name: "options", Machine: r.primary.Name, Script: "cat /root/.my.cnf"},
-			{Name: "password", Machine: r.primary.Name, Script: r.render("root-password", r.primary)},
+			{Name: "password", Machine: r.primary.Name, Script: scripts("root-password.sh") + "root_password"},
 		},
 	})}}
 }

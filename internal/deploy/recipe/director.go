@@ -12,6 +12,8 @@ import (
 	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
+const databasePort = 3306
+
 // A service is a virtual_server block.
 type service struct {
 	VIP         netip.Addr
@@ -76,7 +78,7 @@ func (v view) Services() (services []service) {
 	return append(services,
 		service{
 			VIP:       v.WriterVIP,
-			Port:      3306,
+			Port:      databasePort,
 			Scheduler: "wlc",
 			Interval:  "0.05",
 			Check:     "writer",
@@ -85,7 +87,7 @@ func (v view) Services() (services []service) {
 		},
 		service{
 			VIP:       v.ReaderVIP,
-			Port:      3306,
+			Port:      databasePort,
 			Scheduler: "wlc",
 			Interval:  "0.5",
 			Check:     "reader",

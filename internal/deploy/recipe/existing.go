@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
-	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
@@ -23,9 +22,6 @@ var adoptScript string
 const writerGreets = `php -n -r '$socket = fsockopen($argv[1], 3306, timeout: 5); exit($socket && fread($socket, 5) ? 0 : 1);' %v
 `
 
-// SavedFolder is for the templates.
-func (*recipe) SavedFolder() string { return savedFolder }
-
 // adopt returns the commands that run one step of adopt.php.
 func (r *recipe) adopt(step string) string {
 	arguments := shell.Quote(step, r.Engine(), r.Folder, r.From.String(), r.WriterVIP.String(), r.Subnet(), savedFolder)
@@ -33,11 +29,11 @@ func (r *recipe) adopt(step string) string {
 }
 
 // inspectSource stops the run before the first change if the existing site would not work on several servers.
-func (r *recipe) inspectSource(m site.Machine) plan.Task {
+func (r *recipe) inspectSource() plan.Task {
 	return plan.Task{
 		Title:  "save the web server's settings",
-		Guard:  r.render("source-guard.sh", m) + r.adopt("check"),
-		Script: r.render("save-settings.sh", m),
+		Guard:  vars{"service": r.Service()}.script("source-guard.sh") + r.adopt("check"),
+		Script: r.settingsScript("save-settings.sh"),
 	}
 }
 
@@ -69,7 +65,7 @@ func (r *recipe) moveExisting() plan.Plan {
 		)...,
 	)
 
-	reload := plan.Task{Title: "clear PHP's cache", Script: reloadFPM + r.reloadWeb()}
+	reload := plan.Task{Title: "clear PHP's cache", Script: reloadFPM() + r.reloadWeb()}
 	return plan.Plan{
 		{Title: "Move the site to the replicated database", Rolling: true, Tasks: tasks},
 		r.syncFiles("Sync the new settings", "wait for the new settings"),

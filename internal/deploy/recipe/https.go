@@ -1,12 +1,15 @@
 package recipe
 
 import (
+	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
+	"github.com/drover-lvs/drover/internal/proxy/certs"
 	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
@@ -44,7 +47,8 @@ func (r *recipe) proxies() plan.Plan {
 			tasks = append(tasks, r.proxyConfig(m, false))
 		case r.HTTPS == acme:
 			begin.Title = "start the proxy, and order certificates"
-			begin.Done = hasCertificates(r.Site)
+			begin.Done = "false"
+			begin.Skip = succeeds(hasCertificates(r.Site))
 			tasks = append(tasks, begin)
 		case r.HTTPS != "":
 			begin.Title = "start the proxy on port 443"
@@ -66,11 +70,7 @@ func (r *recipe) proxyKeys() plan.Plan {
 	}
 
 	files := []string{"site.key", "site.pem"}
-	create := plan.Task{
-		Title:  "make a self-signed certificate",
-		Done:   r.render("certificate-done.sh", r.origin),
-		Script: r.render("certificate.sh", r.origin),
-	}
+	create := r.selfSigned()
 
 	if r.HTTPS == acme {
 		create = plan.Task{
@@ -90,6 +90,25 @@ func (r *recipe) proxyKeys() plan.Plan {
 	})...)}}
 }
 
+// selfSigned returns the task that makes a certificate for the site's names and its VIP.
+func (r *recipe) selfSigned() plan.Task {
+	var altNames string
+	for _, name := range r.Names() {
+		altNames += "DNS:" + name + ","
+	}
+
+	var required []string
+	if len(r.Aliases) > 0 || len(r.Extras) > 0 {
+		required = r.Names()
+	}
+
+	return plan.Task{
+		Title:  "make a self-signed certificate",
+		Done:   arguments(required...) + scripts("certificate-done.sh"),
+		Script: vars{"alt_names": altNames + "IP:" + r.VIP.String()}.script("certificate.sh"),
+	}
+}
+
 func proxyArguments() plan.Task {
 	return plan.Task{
 		Title: "name the proxy's file",
@@ -107,9 +126,41 @@ func (r *recipe) proxyConfig(m site.Machine, transition bool) plan.Task {
 	}}
 }
 
-// hasCertificates returns a script that fails unless the proxy has a certificate from the authority for each name.
-func hasCertificates(s site.Site) string {
-	return view{recipe: &recipe{Site: s}}.render("acme-done.sh")
+const listCertificates = "drover proxy certificates --name main"
+
+// hasCertificates returns the code that fails unless the proxy has a certificate from the authority for each name.
+func hasCertificates(s site.Site) plan.Func {
+	return func(ctx context.Context, m plan.Remote) error {
+		report, err := plan.Fetch[certs.Report](ctx, m, listCertificates)
+		if err != nil {
+			return err
+		}
+
+		for _, name := range s.Names() {
+			if issued, cause := findIssued(report, name); !issued {
+				return fmt.Errorf("the ACME authority has issued no certificate for %s.\n%s"+
+					"The name must lead to %v, with port 443 open to the Internet", name, cause, s.VIP)
+			}
+		}
+
+		return nil
+	}
+}
+
+// findIssued reports whether the authority has issued a certificate for the name. If not, cause has a line for each
+// order that has failed.
+func findIssued(report certs.Report, name string) (issued bool, cause string) {
+	for _, c := range report.Certificates {
+		switch {
+		case c.File != "" || !slices.Contains(c.Names, name):
+		case c.State == certs.Valid || c.State == certs.Expiring:
+			return true, ""
+		case c.Error != "":
+			cause += c.Error + "\n"
+		}
+	}
+
+	return false, cause
 }
 
 // AwaitCertificates returns the checks that each web server has its certificates by ACME, if deploy has ordered any.
@@ -123,8 +174,9 @@ func AwaitCertificates(s site.Site) []plan.Task {
 		Title:  "get certificates by ACME",
 		Check:  true,
 		Retry:  90 * time.Second,
-		Done:   has,
-		Script: has,
+		Skip:   succeeds(has),
+		Func:   has,
+		Manual: listCertificates,
 	})
 }
 
@@ -138,7 +190,7 @@ func (r *recipe) certificates() plan.Plan {
 
 	again := plan.Task{
 		Title:  "repeat the order",
-		Done:   waits[0].Done,
+		Skip:   waits[0].Skip,
 		Script: "sleep 2\nsystemctl reload drover-proxy\n",
 	}
 

@@ -1,6 +1,10 @@
 package recipe
 
 import (
+	"maps"
+	"slices"
+	"strings"
+
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
@@ -14,12 +18,35 @@ func (r *recipe) model() site.Machine {
 	return prefer(r.Web, func(m site.Machine) bool { return r.isOld(m) && m.Has(site.Director) }, r.isOld)
 }
 
-// SettingsFolders returns the folders with the settings of the web server and PHP, relative to the root.
-func (r *recipe) SettingsFolders() string {
-	if r.WebServer == site.Drover {
-		return "etc/php"
+// settingsScript returns scripts that work on the settings of the web server and PHP. Their arguments are the folders
+// with these settings, relative to the root.
+func (r *recipe) settingsScript(names ...string) string {
+	folders := []string{"etc/php"}
+	if r.WebServer != site.Drover {
+		folders = []string{"etc/" + r.Service(), "etc/php"}
 	}
-	return "etc/" + r.Service() + " etc/php"
+
+	return arguments(folders...) + vars{"service": r.Service(), "home": r.Layout().Home(), "saved": savedFolder}.script(names...)
+}
+
+// existingHint returns what a guard advises, besides its cure, on a machine that has a site.
+func (r *recipe) existingHint() string {
+	if r.App == site.Existing {
+		return ""
+	}
+
+	return " To build the site from this server, use --app existing."
+}
+
+// stockGuard returns a script that fails if the machine's web server is in use.
+func (r *recipe) stockGuard() string {
+	return vars{"saved": savedFolder, "app": r.App, "hint": r.existingHint()}.script("stock.sh", "stock-guard.sh")
+}
+
+// likeness returns a script that compares the function profile with the model's profile in $theirs.
+func (r *recipe) likeness() string {
+	overridden := strings.Join(slices.Sorted(maps.Keys(r.PHP)), "\n")
+	return vars{"model": r.model().Name, "overridden": overridden}.script("likeness.sh")
 }
 
 // copyModel copies the model's modules, virtual hosts, certificates and PHP settings to a new web server. The files of
@@ -34,9 +61,9 @@ func (r *recipe) copyModel(m site.Machine) []plan.Task {
 
 	return []plan.Task{{
 		Title:  "copy the settings of the web server and PHP",
-		Guard:  r.render("stock-guard.sh", m),
-		Stdin:  &plan.Source{Machine: model.Name, Script: r.render("pack-settings.sh", model)},
-		Script: r.render("save-settings.sh", m) + r.render("unpack-settings.sh", m),
+		Guard:  r.stockGuard(),
+		Stdin:  &plan.Source{Machine: model.Name, Script: r.settingsScript("pack-settings.sh")},
+		Script: r.settingsScript("save-settings.sh", "unpack-settings.sh"),
 	}}
 }
 
@@ -49,7 +76,7 @@ func (r *recipe) admitWebServers() plan.Plan {
 			Title:  "be like " + model.Name,
 			Check:  true,
 			Inputs: []plan.Input{{Name: "theirs", Machine: model.Name, Script: survey.ProfileScript}},
-			Script: "profile() {\n" + survey.ProfileScript + "}\n" + r.render("likeness.sh", model),
+			Script: "profile() {\n" + survey.ProfileScript + "}\n" + r.likeness(),
 		}, plan.Task{
 			Title:  "serve the site before it gets visitors",
 			Check:  true,

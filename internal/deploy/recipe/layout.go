@@ -35,6 +35,7 @@ type app struct {
 	Root      string // the document root
 	Database  string // the name of the database, and of its account
 	Grants    string
+	schema    string // the file with its first tables, or empty
 	// password is a script that prints the account's password from the app's settings, which are in the file settings.
 	settings, password string
 }
@@ -59,6 +60,7 @@ var apps = map[site.App]app{
 		Root:     "/var/www/shop/public",
 		Database: "shop",
 		Grants:   "SELECT, INSERT, UPDATE, DELETE",
+		schema:   "/usr/share/drover/shop/sql/schema.sql",
 		settings: "/var/www/shop/shop.ini", password: `sed -n 's/^password = //p'`,
 	},
 	site.Folder: folderApp("site", "/var/www/site"),
@@ -170,6 +172,15 @@ func (r *recipe) Trees() (all []tree) {
 
 // Home returns the folder of the app's first tree.
 func (a app) Home() string { return a.Trees[0].Path }
+
+// paths returns the folders of the app's own trees.
+func (a app) paths() (paths []string) {
+	for _, t := range a.Trees {
+		paths = append(paths, t.Path)
+	}
+
+	return paths
+}
 
 // Names returns the names by which visitors reach the app.
 func (a app) Names() []string { return append([]string{a.Host}, a.Aliases...) }

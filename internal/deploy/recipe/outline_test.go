@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -32,7 +33,7 @@ func outline(t *testing.T, p plan.Plan, withFiles ...string) string {
 		machines := map[string]string{}
 		contents := map[string]string{}
 		for _, task := range phase.Tasks {
-			line := task.Title + mark(task.Check, "check") + mark(task.Done != "", "done") + mark(task.Holds != "", "holds") +
+			line := task.Title + mark(task.Check, "check") + mark(task.Done != "" || task.Skip != nil || task.Func != nil && !task.Check, "done") + mark(task.Holds != "", "holds") +
 				mark(task.Guard != "", "guard") + mark(task.Undo != "", "undo") + mark(task.Retry > 0, "retry")
 			for _, in := range task.Inputs {
 				line += " <" + in.Machine
@@ -43,6 +44,7 @@ func outline(t *testing.T, p plan.Plan, withFiles ...string) string {
 			}
 
 			machines[line] += " " + task.Machine
+			checkTask(t, task)
 			fmt.Fprintln(&scripts, strings.Join([]string{task.Done, task.Holds, task.Guard, task.Script, task.Undo}, "\n"))
 			if f := task.File; f != nil {
 				fmt.Fprintln(&scripts, f.Validate+"\n"+f.Then+"\n"+f.Gone)
@@ -71,6 +73,36 @@ func outline(t *testing.T, p plan.Plan, withFiles ...string) string {
 	}
 
 	return text.String()
+}
+
+var requiredVariable = regexp.MustCompile(`\$\{(\w+)\?}`)
+
+// checkTask fails if one of a task's scripts lacks a variable that it requires, or if --print would leave its code out.
+func checkTask(t *testing.T, task plan.Task) {
+	t.Helper()
+
+	if task.Func != nil && task.Manual == "" {
+		t.Errorf("%s has no Manual", task.Title)
+	}
+
+	var inputs string
+	for _, in := range task.Inputs {
+		inputs += in.Name + "=\n"
+	}
+
+	all := []string{task.Done, task.Holds, task.Guard, inputs + task.Script, task.Undo}
+	if task.Stdin != nil {
+		all = append(all, task.Stdin.Script)
+	}
+
+	for _, script := range all {
+		for _, at := range requiredVariable.FindAllStringSubmatchIndex(script, -1) {
+			name := script[at[2]:at[3]]
+			if !regexp.MustCompile(`(^|[\s'])` + name + "=").MatchString(script[:at[0]]) {
+				t.Errorf("%s: a script lacks $%s", task.Title, name)
+			}
+		}
+	}
 }
 
 // withAllLines adds every line that an owner may add to a running site.

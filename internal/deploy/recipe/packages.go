@@ -7,70 +7,34 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/text/lazy"
-	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
-// findMissing sets $missing to the arguments that no installed package is or provides.
-const findMissing = `missing=
-installed=$(dpkg-query -W -f '${db:Status-Status} ${Package} ${Provides}\n' | sed -n 's/^installed//p' | tr ',\n' '  ')
-for package; do
-    case $installed in *" $package "*) ;; *) missing="$missing $package" ;; esac
-done
-`
+// installMissing returns the script that installs the packages in its arguments.
+func installMissing() string { return scripts("apt.sh") + `apt_get install --no-remove "$@"` + "\n" }
 
-// prepareApt defines apt_get. dpkg finishes an interrupted run first. apt's daily jobs hold its
-// locks on a machine that has just booted, and DPkg::Lock::Timeout covers neither dpkg nor the
-// package lists. Without --force-confold, dpkg asks about a configuration file that exists already.
-const prepareApt = `when_unlocked() {
-    for attempt in $(seq 150); do
-        if output=$("$@" 2>&1); then return; fi
-        case $output in
-            *'Could not get lock '* | *' locked by '*) sleep 2 ;;
-            *) break ;;
-        esac
-    done
-    printf '%s\n' "$output" >&2
-    return 1
-}
-[ -z "$(dpkg --audit)" ] || when_unlocked dpkg --force-confold --configure -a
-when_unlocked apt-get -q update ${strict:+--error-on=any}
-apt_get() { when_unlocked apt-get -q -y --no-install-recommends -o Dpkg::Options::=--force-confold "$@"; }
-`
-
-// installMissing names only what is missing, because apt would upgrade the others.
-const installMissing = prepareApt + "apt_get install --no-remove $missing\n"
-
-// tryMissing is installMissing with an undo, which removes exactly the packages that it has added.
-// $reload follows both.
-const tryMissing = prepareApt + `added=$(apt-get -s --no-install-recommends install $missing | awk '$1 == "Inst" && $3 ~ /^\(/ { print $2 }')
-{ echo apt-get -q -y -o DPkg::Lock::Timeout=300 remove $added; printf %s "$reload"; } >>"${undo:-/dev/null}"
-apt_get install --no-remove $missing
-eval "$reload"
-`
-
-// aptTask returns a task that runs a script if some of the packages are missing.
+// aptTask returns a task that runs a script if some of the packages are missing. They are the script's arguments.
 func aptTask(title, script string, names []string) plan.Task {
-	find := "set -- " + shell.Quote(names...) + "\n" + findMissing
-	return plan.Task{Title: title, Done: find + `[ -z "$missing" ]`, Script: find + script}
+	find := arguments(names...) + scripts("apt-missing.sh")
+	return plan.Task{Title: title, Done: find + "[ $# = 0 ]", Script: find + script}
 }
 
 // packages only downloads what a running web server needs, because installing a module may restart it.
 func (r *recipe) packages() plan.Plan {
 	phase := plan.Phase{Title: "Install Debian's packages"}
 	for _, m := range r.Machines {
-		tasks := []plan.Task{aptTask("install packages", installMissing, r.packagesOf(m))}
+		tasks := []plan.Task{aptTask("install packages", installMissing(), r.packagesOf(m))}
 		if r.serves(m) && r.isNew(m) { // an earlier run may have started PHP
 			tasks[0].Script += "systemctl try-reload-or-restart 'apache[2].service' 'php*-fpm.service'\n"
 		}
 		if r.SendsMail(m) {
-			tasks[0].Guard = r.render("mail-guard.sh", m)
+			tasks[0].Guard = scripts("mail-guard.sh")
 		}
 		if r.serves(m) && r.WebServer == site.Drover {
-			tasks = slices.Insert(tasks, 0, aptTask("tell apt that Drover is the web server", prepareApt+r.render("httpd.sh", m), []string{"httpd"}))
+			tasks = slices.Insert(tasks, 0, aptTask("tell apt that Drover is the web server", scripts("apt.sh", "httpd.sh"), []string{"httpd"}))
 		}
 
 		if r.serves(m) && r.isOld(m) {
-			download := prepareApt + "apt_get install --no-remove --download-only $missing\n"
+			download := scripts("apt.sh") + `apt_get install --no-remove --download-only "$@"` + "\n"
 			tasks = append(tasks, aptTask("download packages", download, append(r.webPackages(m), r.Install...)))
 		}
 

@@ -31,14 +31,28 @@ func TestPackagesWaitForLocks(t *testing.T) {
 			}
 		}
 
-		cmd := exec.Command("sh", "-euc", installMissing)
+		cmd := exec.Command("sh", "-euc", installMissing(), "sh", "curl")
 		cmd.Dir = folder
-		cmd.Env = []string{"PATH=" + folder + ":/usr/bin:/bin", "missing=curl", "message=" + message}
+		cmd.Env = []string{"PATH=" + folder + ":/usr/bin:/bin", "message=" + message}
 
 		out, err := cmd.CombinedOutput()
 		calls, _ := os.ReadFile(filepath.Join(folder, "calls"))
 		if got := strings.TrimSpace(fmt.Sprintf("%s%s%v", calls, out, err)); got != want {
 			t.Errorf("%s: got %q, want %q", message, got, want)
+		}
+	}
+}
+
+func TestOnlyMissingPackagesAreInstalled(t *testing.T) {
+	const fakes = `dpkg-query() { printf '%s\n' 'installed a httpd, mta' 'config-files b '; }`
+
+	for packages, want := range map[string]string{"a httpd mta": "", "b a c": "b c\n"} {
+		task := aptTask("install", `echo "$@"`, strings.Fields(packages))
+
+		script := strings.ReplaceAll(fakes+"\n"+task.Script+"\n"+task.Done, "dpkg-query", "dpkg_query")
+		out, err := exec.Command("sh", "-euc", script).Output()
+		if strings.TrimLeft(string(out), "\n") != want || (err == nil) != (want == "") {
+			t.Errorf("%s: got %q and %v, want %q", packages, out, err, want)
 		}
 	}
 }

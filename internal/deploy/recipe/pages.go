@@ -1,14 +1,10 @@
 package recipe
 
 import (
-	_ "embed"
 	"fmt"
 
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
-
-//go:embed pages.sh
-var pagesScript string
 
 // PagesScript returns the beginning of a script that calls the functions of pages.sh on a machine. They fetch the main
 // app's page, unless each_app calls them.
@@ -29,7 +25,7 @@ func PagesScript(s site.Site, m site.Machine) string {
 		script += "    (" + selectApp(s, site.Folder, e.Domain) + "; \"$@\")\n"
 	}
 
-	return script + "}\n" + pagesScript
+	return script + "}\n" + scripts("pages.sh")
 }
 
 // selectApp returns the assignments that make pages.sh fetch the first page of an app.

@@ -16,27 +16,29 @@ const (
 	phpDefaults = "printf '%s\\n' opcache.enable=1 opcache.revalidate_freq=0 upload_max_filesize=64M post_max_size=64M"
 	phpFile     = "/etc/php/drover-site.ini"
 
-	reloadFPM = "for unit in $(systemctl list-units --plain --no-legend --state active 'php*-fpm.service' | cut -d ' ' -f 1); do\n" + reloadUnit + "done\n"
-	fpmUnit   = "$(ls /usr/sbin | sed -n 's/^php-fpm\\(.*\\..*\\)/php\\1-fpm/p' | tail -n 1)"
+	fpmUnit = "$(ls /usr/sbin | sed -n 's/^php-fpm\\(.*\\..*\\)/php\\1-fpm/p' | tail -n 1)"
 )
+
+func reloadFPM() string { return scripts("reload.sh") + "reload_fpm\n" }
 
 // reloadPHP returns the commands that make PHP read its settings, and forget the code that it has compiled.
 func (r *recipe) reloadPHP() string {
 	if r.WebServer == site.Apache {
-		return reloadFPM + r.reloadWeb()
+		return reloadFPM() + r.reloadWeb()
 	}
-	return reloadFPM
+	return reloadFPM()
 }
 
 func (r *recipe) php(m site.Machine) []plan.Task {
 	if r.App == site.Existing {
-		return []plan.Task{r.phpSettings(m)}
+		return []plan.Task{r.phpSettings()}
 	}
 
+	v := vars{"web_server": r.WebServer}
 	setUp := plan.Task{
 		Title:  "set up PHP",
-		Done:   r.render("php-done.sh", m),
-		Script: "ini=${ini:-$(" + phpDefaults + ")}\n" + r.render("php.sh", m) + r.reloadPHP(),
+		Done:   v.script("stock.sh", "php-done.sh"),
+		Script: "ini=${ini:-$(" + phpDefaults + ")}\n" + v.script("stock.sh", "php.sh") + r.reloadPHP(),
 	}
 
 	if from := only(append([]site.Machine{r.model()}, r.Web...), r.has("drover.ini")); len(from) > 0 {
@@ -44,23 +46,23 @@ func (r *recipe) php(m site.Machine) []plan.Task {
 	}
 
 	if r.isNew(m) {
-		setUp.Guard = r.render("stock-guard.sh", m)
+		setUp.Guard = r.stockGuard()
 	}
 	if r.WebServer == site.Apache {
-		return []plan.Task{setUp, r.phpSettings(m)}
+		return []plan.Task{setUp, r.phpSettings()}
 	}
 	if r.WebServer == site.Nginx {
 		setUp.Script += r.reloadWeb()
 	}
 
-	return []plan.Task{setUp, r.phpSettings(m), unit("start PHP-FPM", fpmUnit)}
+	return []plan.Task{setUp, r.phpSettings(), unit("start PHP-FPM", fpmUnit)}
 }
 
 // bareValue matches what php.ini must have without quotes: a word such as Off, a size, or an expression of constants.
 var bareValue = lazy.Compile(`^(\w+|[A-Z_ &|~^()]*E_[A-Z_ &|~^()]+)$`)
 
 // phpSettings returns the task for the site's php lines. Their file is read last.
-func (r *recipe) phpSettings(m site.Machine) plan.Task {
+func (r *recipe) phpSettings() plan.Task {
 	const folders, link = "/etc/php/*/*/conf.d", "/zz-drover-site.ini"
 	content := "; Written by drover deploy, from site.conf.\n"
 	names := slices.Sorted(maps.Keys(r.PHP))
@@ -79,7 +81,7 @@ func (r *recipe) phpSettings(m site.Machine) plan.Task {
 			Path:     phpFile,
 			Mode:     0o644,
 			Content:  content,
-			Validate: r.render("php-check.sh", m),
+			Validate: scripts("php-check.sh"),
 			Then:     "for folder in " + folders + "; do ln -sf " + phpFile + " $folder" + link + "; done\n" + r.reloadPHP(),
 			Gone:     "rm -f " + folders + link + "\n" + r.reloadPHP(),
 		},

@@ -18,7 +18,7 @@ const (
 // Reboot returns the plan that updates and reboots the machines in turn. Each waits until the site can spare it.
 func Reboot(s site.Site, facts survey.Machines, machines []site.Machine) plan.Plan {
 	r := newRecipe(s, facts)
-	const upgrade = "strict=yes\n" + prepareApt + "apt_get upgrade --with-new-pkgs"
+	upgrade := vars{"strict": "yes"}.script("apt.sh") + "apt_get upgrade --with-new-pkgs"
 	phases := plan.Plan{
 		{Title: "Download the updates", Tasks: each(machines, plan.Task{
 			Title:  "download updates",
@@ -75,10 +75,12 @@ func (r *recipe) handOver(m site.Machine) (tasks []plan.Task) {
 	if m.Has(site.Web) {
 		tasks = append(tasks, plan.Task{
 			Title:  "let its connections end",
-			Done:   "false",
 			Show:   true,
 			Undo:   undrain,
-			Script: "touch " + drained + "\n" + r.render("drain-to-reboot.sh", m),
+			Script: "touch " + drained + "\n",
+			// A WebSocket or a download may never end, and a pool may have only this server.
+			Func:   r.drain(handOverAndDrain, openConnections, indispensable),
+			Manual: handOverAndDrain,
 		})
 	}
 
@@ -95,25 +97,27 @@ func (r *recipe) handOver(m site.Machine) (tasks []plan.Task) {
 func (r *recipe) awaitWhole(title string) plan.Phase {
 	phase := plan.Phase{Title: title}
 	for _, m := range r.Machines {
-		task := plan.Task{Check: true}
+		steps := []plan.Func{allUp}
 		if m.Has(site.Web) {
-			task = r.awaitPools(m)
+			steps = append(steps, r.awaitPools(m))
 		}
-
-		task.Title = "be in service"
-		task.Retry = settleTime
-		task.Script += allUp
 		if m.Has(site.Director) {
-			task.Script += hasVRRP
+			steps = append(steps, runsVRRP)
 		}
 		if m.Has(site.Database) {
-			task.Script += "drover " + r.Engine() + " status --check\n"
+			steps = append(steps, check("drover "+r.Engine()+" status --check\n"))
 		}
 		if r.serves(m) {
-			task.Script += "drover files sync\n" + PagesScript(r.Site, m) + "each_app page \"$self\"\n"
+			steps = append(steps, check("drover files sync\n"+PagesScript(r.Site, m)+"each_app page \"$self\"\n"))
 		}
 
-		phase.Tasks = append(phase.Tasks, on(m, task)...)
+		phase.Tasks = append(phase.Tasks, on(m, plan.Task{
+			Title:  "be in service",
+			Check:  true,
+			Retry:  settleTime,
+			Func:   inOrder(steps...),
+			Manual: "drover doctor",
+		})...)
 	}
 
 	return phase

@@ -163,6 +163,7 @@ func TestEveryVariant(t *testing.T) {
 						titles[id] = true
 					}
 
+					checkTask(t, task)
 					scripts[task.Done] = true
 					scripts[task.Guard] = true
 					scripts[task.Script] = true

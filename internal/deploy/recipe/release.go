@@ -95,7 +95,18 @@ func (x *Releaser) Shared() (folder string, paths []string) { return x.app.Code,
 // Unshared returns a script that lists the files which the app shares today, and would not in a new
 // release. Each name ends with NUL.
 func (x *Releaser) Unshared() plan.Source {
-	return plan.Source{Machine: x.origin.Name, Script: x.r.renderFor("release-unshared.sh", *x.app)}
+	a := x.app
+
+	tests := []string{"-name", "*.log", "-o", "-name", ".drover-*"}
+	if a.Kind == site.WordPress {
+		tests = append(tests, "-o", "-path", "./wp-content/cache", "-o", "-path", "./wp-content/upgrade*")
+	}
+	for _, name := range a.Shared() {
+		tests = append(tests, "-o", "-path", "./"+name, "-o", "-path", "./"+name+"/*")
+	}
+
+	v := vars{"shared": a.Code, "live": a.ReleaseTree().Path + "/current/app"}
+	return plan.Source{Machine: x.origin.Name, Script: arguments(tests...) + v.script("release-unshared.sh")}
 }
 
 // Stage returns the plan that brings a folder to all servers and runs the migration, and the new release's number.
@@ -103,12 +114,7 @@ func (x *Releaser) Stage(folder string) (plan.Plan, int) {
 	r := x.r
 	a := x.app
 	next := slices.Max(append([]int{1}, a.releases.Kept...)) + 1
-	stage := plan.Task{
-		Title:  fmt.Sprint("upload release ", next),
-		Done:   "false",
-		Stdin:  upload(folder),
-		Script: fmt.Sprintf("number=%d\n", next) + r.renderFor("release-stage.sh", *a),
-	}
+	stage := newStaging(*a, next).task(folder)
 
 	phases := append(x.convert(),
 		// Staging removes the release that a killed run may have left the servers with.
@@ -135,7 +141,7 @@ func (x *Releaser) Stage(folder string) (plan.Plan, int) {
 		Title:  MigrationTitle,
 		Done:   "false",
 		Show:   true,
-		Script: "cd " + a.folderOf(next) + "/app\n" + r.AsApp(a.Migrate) + "\n",
+		Script: "cd " + a.folderOf(next) + "/app\n" + asApp(a.Migrate) + "\n",
 	}
 
 	return append(phases,
@@ -184,11 +190,12 @@ func (x *Releaser) convert() plan.Plan {
 	agents := r.agents()[0]
 	agents.Undoable = false // the folders stay, and so the tree does
 
+	tree := a.ReleaseTree()
 	first := plan.Task{
 		Title:  "make the shared tree release 1",
 		Done:   "false",
 		Retry:  settleTime,
-		Script: r.renderFor("release-first.sh", *a),
+		Script: vars{"tree": tree.Name, "folder": tree.Path, "code": a.Code, "root": a.Root}.script("release-first.sh"),
 	}
 
 	return plan.Plan{folders, agents, {Title: "Keep the present code", Tasks: on(x.origin, first)}}
@@ -238,7 +245,7 @@ func (x *Releaser) Switch(to int, proof plan.Plan) plan.Plan {
 			Title:  "fetch its first page",
 			Check:  true,
 			Retry:  trialTime,
-			Script: pages + r.render("release-try.sh", m),
+			Script: pages + vars{"trial": trialAddress, "web_server": r.WebServer}.script("release-try.sh"),
 		}
 
 		try.Tasks = append(try.Tasks, on(m, check)...)
@@ -259,6 +266,6 @@ func (x *Releaser) FreeCache() plan.Plan {
 		return nil
 	}
 	return x.r.inTurn("Free PHP's cache", func(site.Machine) []plan.Task {
-		return []plan.Task{{Title: "reload PHP-FPM", Done: "false", Script: reloadFPM}}
+		return []plan.Task{{Title: "reload PHP-FPM", Done: "false", Script: reloadFPM()}}
 	})
 }

@@ -104,7 +104,7 @@ func TestNewServerIsLikeTheOthers(t *testing.T) {
 	}
 
 	s.PHP = map[string]string{"set": "1"}
-	script := "profile() { echo a=1; echo b=1; }\ntheirs='a=1\nb=s3cret\nextension=gmp.so\nset=2'\n" + newRecipe(s.Site, s.facts).render("likeness.sh", s.Machines[0])
+	script := "profile() { echo a=1; echo b=1; }\ntheirs='a=1\nb=s3cret\nextension=gmp.so\nset=2'\n" + newRecipe(s.Site, s.facts).likeness()
 	out, err := exec.Command("sh", "-euc", script).CombinedOutput()
 	if err == nil || !strings.Contains(string(out), "in:\nb\nextension=gmp.so\nSet") {
 		t.Errorf("got %v: %s", err, out)
@@ -118,17 +118,6 @@ func TestBackupBlockNeedsItsFile(t *testing.T) {
 	for _, s.BackupPolicy = range []site.BackupPolicy{{BackupCopy: "/mnt"}, {KeyFile: "key"}, {BackupLines: []string{"keep_full 2"}}} {
 		if _, err := Build(s.Site, s.facts); (err == nil) != (s.BackupCopy != "") {
 			t.Errorf("%+v: %v", s.BackupPolicy, err)
-		}
-	}
-}
-
-func TestRebootNeedsAConfirmedDrain(t *testing.T) {
-	s := newScene(site.Shop, 2)
-	script := `drover() { echo "$0"; false; }; ` + newRecipe(s.Site, s.facts).render("drain-to-reboot.sh", s.Machines[0])
-	for said, goesOn := range map[string]bool{"a still has open connections": true, "a can't spare this server": true, "a has not confirmed the drain": false} {
-		out, err := exec.Command("sh", "-euc", script, said).Output()
-		if (err == nil) != goesOn || string(out) != said+"\n" {
-			t.Errorf("%s: %q, %v", said, out, err)
 		}
 	}
 }

@@ -19,13 +19,18 @@ func Remove(s site.Site, facts survey.Machines, machines []site.Machine) (plan.P
 		stop.Tasks = append(stop.Tasks, on(m, plan.Task{
 			Title:  "stop Drover and the jobs",
 			Done:   "false",
-			Script: r.render("stop.sh", m),
+			Script: scripts("stop.sh"),
 		})...)
+
+		var service string
+		if r.serves(m) {
+			service = r.Service()
+		}
 
 		remove.Tasks = append(remove.Tasks, on(m, plan.Task{
 			Title:  "remove VIPs, settings and keys, and keep the data",
 			Done:   "false",
-			Script: r.render("remove.sh", m) + r.render("retire.sh", m),
+			Script: vars{"service": service}.script("remove.sh") + r.retireScript(m),
 		})...)
 	}
 
@@ -43,7 +48,7 @@ func (r *recipe) remains() (lines []string) {
 		if r.isPrimary(r.primary) {
 			add("", r.primary.Name+" was the primary")
 		}
-		add("Backups", cmp.Or(r.Backups, "/srv/backups/site on "+prefer(r.With(site.Backup)).Name))
+		add("Backups", cmp.Or(r.Backups, storeFolder+" on "+prefer(r.With(site.Backup)).Name))
 	}
 
 	if r.BackupCopy != "" {

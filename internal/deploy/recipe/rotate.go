@@ -1,6 +1,7 @@
 package recipe
 
 import (
+	"context"
 	"crypto/rand"
 	"fmt"
 
@@ -8,6 +9,9 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
 )
+
+// formerPassword has an app's old password, while its account accepts two.
+const formerPassword = "/run/drover-deploy.password"
 
 // Rotate returns the plan that replaces the passwords and keys that deploy has made, while the site serves.
 func Rotate(s site.Site, facts survey.Machines, keepAppPasswords bool) plan.Plan {
@@ -42,23 +46,31 @@ func Rotate(s site.Site, facts survey.Machines, keepAppPasswords bool) plan.Plan
 // the first. The settings say which password is in use, so a run after a killed one begins anew.
 func (r *recipe) rotatePassword(a app) plan.Plan {
 	read := a.password + " " + a.settings
-	variables := fmt.Sprintf("settings=%s next=%s\n", a.settings, rand.Text())
+	v := vars{
+		"engine":   r.Engine(),
+		"database": a.Database,
+		"subnet":   r.Subnet(),
+		"settings": a.settings,
+		"home":     a.Home(),
+		"current":  a.ReleaseTree().Path + "/current",
+		"next":     rand.Text(),
+	}
 
-	account := variables + r.renderFor("rotate-account.sh", a)
+	account := v.script("rotate-account.sh")
 	inUse := []plan.Input{{Name: "password", Machine: r.origin.Name, Script: read}}
-	files := variables + "password=$(" + read + ")\n" + r.renderFor("rotate-files.sh", a)
+	files := "password=$(" + read + ")\n" + v.script("rotate-files.sh")
 	title := "Replace the password of the database " + a.Database
 	phases := plan.Plan{
 		{Title: title, Tasks: on(r.primary, plan.Task{
 			Title:  "accept a second password",
 			Done:   "false",
 			Inputs: inUse,
-			Script: account + "accept_both\n(umask 077; echo \"$password\" >$former)\n",
+			Script: account + "accept_both\n(umask 077; echo \"$password\" >" + formerPassword + ")\n",
 		})},
 		{Title: title, Tasks: each(r.Databases, plan.Task{Title: "log in with it", Check: true, Retry: settleTime})},
 		{Title: title, Tasks: each(r.FileServers, plan.Task{
 			Title:  "write it into the app's settings",
-			Done:   "false",
+			Skip:   isNotOrigin(a.Name), // a tree that is not shared takes changes only there
 			Guard:  files + "check\n",
 			Script: files + "replace\n",
 		})},
@@ -69,10 +81,8 @@ func (r *recipe) rotatePassword(a app) plan.Plan {
 		phases[1].Tasks[i].Script = fmt.Sprintf("%slog_in %v\n", account, m.Address)
 	}
 
-	for i, m := range r.FileServers { // a tree that is not shared takes changes only on its origin
-		phases[2].Tasks[i].Done = fmt.Sprintf(`! drover files status %s --json | grep -m 1 '"origin":' | grep -q '"%s"'`,
-			a.Name, m.Name)
-		phases[3].Tasks[i].Script += variables + `[ "$(` + read + `)" = $next ]` + "\n"
+	for i := range r.FileServers {
+		phases[3].Tasks[i].Script += v.assign() + `[ "$(` + read + `)" = $next ]` + "\n"
 	}
 
 	// PHP may have cached the settings, and a request that has read the old password may not have connected yet.
@@ -83,9 +93,10 @@ func (r *recipe) rotatePassword(a app) plan.Plan {
 	// The app may have a copy that deploy has not found. The old password then comes back.
 	const stillInUse = "echo $next | grep -qFf - $settings || exit 0\n" // a later rotation may have replaced both
 	drop := plan.Task{
-		Title:  "drop the old password",
-		Done:   "false",
-		Script: account + "printf '%s\\n' " + quote(account+stillInUse) + " \"password=$(cat $former)\" accept_both >>\"$undo\"\nrm $former\naccept_next\n",
+		Title: "drop the old password",
+		Done:  "false",
+		Script: account + "printf '%s\\n' " + quote(account+stillInUse) + " \"password=$(cat " + formerPassword + ")\" accept_both >>\"$undo\"\n" +
+			"rm " + formerPassword + "\naccept_next\n",
 	}
 
 	prove := plan.Phase{Title: title}
@@ -100,4 +111,12 @@ func (r *recipe) rotatePassword(a app) plan.Plan {
 	}
 
 	return append(phases, plan.Phase{Title: title, Undoable: true, Tasks: on(r.primary, drop)}, prove)
+}
+
+// isNotOrigin returns the Skip of a task for the origin of a tree.
+func isNotOrigin(tree string) func(context.Context, plan.Remote) (bool, error) {
+	return func(ctx context.Context, m plan.Remote) (bool, error) {
+		origin, err := originOf(ctx, m, tree)
+		return origin != m.Name, err
+	}
 }

@@ -87,7 +87,7 @@ func (r *recipe) clocks() plan.Plan {
 			continue
 		}
 		start.Tasks = append(start.Tasks, on(m,
-			aptTask("install a time service", installMissing, []string{f.TimeService()}), unit("start the time service", f.TimeService()))...)
+			aptTask("install a time service", installMissing(), []string{f.TimeService()}), unit("start the time service", f.TimeService()))...)
 	}
 
 	if len(start.Tasks) > 0 {
@@ -96,7 +96,7 @@ func (r *recipe) clocks() plan.Plan {
 			Title:  "have the time of " + first.Name,
 			Check:  true,
 			Retry:  settleTime,
-			Script: r.render("clock.sh", first),
+			Script: vars{"model": first.Name}.script("clock.sh"),
 			Inputs: []plan.Input{{Name: "theirs", Machine: first.Name, Script: "date +%s"}},
 		})
 	}

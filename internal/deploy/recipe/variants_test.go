@@ -36,7 +36,7 @@ func TestPlansByKindOfSite(t *testing.T) {
 		{rotate(false), "password", "drover folder nginx pair single wiki"},
 		{rotate(true), "password", ""},
 		{(*recipe).reloadPHP, "apache2", "existing folder pair single wiki"},
-		{(*recipe).SettingsFolders, "etc/nginx", "nginx"},
+		{func(r *recipe) string { return r.settingsScript() }, "etc/nginx", "nginx"},
 		{func(r *recipe) string { return strings.Join(r.webPackages(r.Machines[0]), " ") }, "php-gd", "folder wiki"},
 	} {
 		var got []string

@@ -33,18 +33,6 @@ func (r *recipe) Service() string {
 func (*recipe) HealthHost() string   { return HealthHost }
 func (*recipe) HealthFolder() string { return healthFolder }
 
-// reloadUnit reloads $unit. That only sends a signal, so a check right after it could reach an old worker. The old
-// workers that are left after the wait are busy, and take no new connection.
-const reloadUnit = `master=$(systemctl show --property MainPID --value $unit)
-workers=$([ "$master" = 0 ] || grep -lsx "PPid:.$master" /proc/[0-9]*/status || true)
-systemctl reset-failed $unit 2>/dev/null || true
-systemctl reload-or-restart $unit
-for attempt in $(seq 60); do
-    grep -qs . $workers /dev/null || break
-    sleep 0.05
-done
-`
-
 // reloadWeb returns the commands that make Apache or nginx read its files, without a failed request.
 func (r *recipe) reloadWeb() string {
 	test := "apache2ctl configtest"
@@ -52,7 +40,8 @@ func (r *recipe) reloadWeb() string {
 		test = "nginx -t"
 	}
 	// The link to a deleted file would fail the test before that file's turn.
-	return "find /etc/" + r.Service() + "/*-enabled -name '*drover*' -xtype l -delete\n" + test + "\nunit=" + r.Service() + "\n" + reloadUnit
+	return "find /etc/" + r.Service() + "/*-enabled -name '*drover*' -xtype l -delete\n" + test + "\n" +
+		scripts("reload.sh") + "reload_unit " + r.Service() + "\n"
 }
 
 // newWebServers sets up the servers that have no visitors yet, and creates the trees' folders on
@@ -81,13 +70,13 @@ func (r *recipe) folders(m site.Machine) []plan.Task {
 	own := r.Layout().Trees
 	first := plan.Task{
 		Title:  "create the site's folders",
-		Guard:  r.render("folders-guard.sh", m),
-		Script: r.render("folders.sh", m),
+		Guard:  arguments(r.Layout().paths()...) + vars{"hint": r.existingHint()}.script("stock.sh", "folders-guard.sh"),
+		Script: r.createFolders(),
 	}
 
 	switch {
 	case r.isSource(m):
-		first = r.inspectSource(m)
+		first = r.inspectSource()
 	case r.isOld(m):
 		first.Guard = ""
 		for _, t := range own {
@@ -100,7 +89,7 @@ func (r *recipe) folders(m site.Machine) []plan.Task {
 		task := plan.Task{
 			Title:  "create " + t.Path,
 			Done:   fmt.Sprintf("[ -d %s ]\ngrep -qx ' *path %[1]s' %s", t.Path, agentFile),
-			Guard:  "folder=" + t.Path + "\n" + r.render("tree-guard.sh", m),
+			Guard:  vars{"folder": t.Path}.script("tree-guard.sh"),
 			Script: "install -d " + t.Path + "\n",
 		}
 
@@ -116,6 +105,23 @@ func (r *recipe) folders(m site.Machine) []plan.Task {
 	}
 
 	return tasks
+}
+
+// createFolders returns the script that creates the folders of the main app's own trees.
+func (r *recipe) createFolders() (script string) {
+	if r.App == site.Existing {
+		return vars{"folder": r.Folder}.script("stock.sh", "folders-existing.sh")
+	}
+
+	for _, t := range r.Layout().Trees {
+		if t.Shared {
+			script += "install -d -o www-data -g www-data " + t.Path + "\n"
+		} else {
+			script += "install -d " + t.Path + "\n"
+		}
+	}
+
+	return script
 }
 
 // webTasks set PHP and the web server up. Each looks at the machine, so they also repair.

@@ -68,7 +68,7 @@ type Facts struct {
 // Releases describes an app's tree of releases on one machine.
 type Releases struct {
 	App     string
-	Origin  string // as the agent knows it
+	Origin  string // as the agent knows it; empty if that does not answer
 	Current int    // 0 if the link is missing
 	Kept    []int  // in ascending order
 }

@@ -30,7 +30,10 @@ origin rs1
 fileskey ssh-ed25519 AAAA
 file site.pem
 profile module headers
-releases blog rs2 010 10 9 lost+found
+releases blog 010 10 9 lost+found
+trees {"trees": [{"origin": "rs2"}]}
+releases wiki 0
+trees
 `)
 
 	got.Interface = "eth0"
@@ -41,7 +44,7 @@ releases blog rs2 010 10 9 lost+found
 	want := Facts{
 		Interface: "eth0", Packages: map[string]string{}, Addresses6: got.Addresses6, Zone: "+0100 +0200", Unsynchronized: true, Container: true,
 		Drover: Drover{Damaged: true}, Origin: "rs1", FilesKey: "ssh-ed25519 AAAA", Files: []string{"site.pem"}, Profile: []string{"module headers"},
-		Releases: []Releases{{"blog", "rs2", 10, []int{9, 10}}},
+		Releases: []Releases{{"blog", "rs2", 10, []int{9, 10}}, {App: "wiki"}},
 	}
 
 	diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{}, netip.Addr{}))

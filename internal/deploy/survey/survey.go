@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/deploy/host"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/text/lazy"
@@ -187,10 +188,10 @@ func (f *Facts) addWeb(key, value string, words []string) {
 		f.Files = append(f.Files, value)
 
 	case "releases":
-		r := Releases{App: words[0], Origin: words[1]}
-		r.Current, _ = strconv.Atoi(words[2])
+		r := Releases{App: words[0]}
+		r.Current, _ = strconv.Atoi(words[1])
 
-		for _, word := range words[3:] {
+		for _, word := range words[2:] {
 			if n, _ := strconv.Atoi(word); n > 0 {
 				r.Kept = append(r.Kept, n)
 			}
@@ -198,6 +199,12 @@ func (f *Facts) addWeb(key, value string, words []string) {
 
 		slices.Sort(r.Kept)
 		f.Releases = append(f.Releases, r)
+
+	case "trees": // follows the line with the releases, and is empty if the agent does not answer
+		var s wire.FilesStatus
+		if json.Unmarshal([]byte(value), &s) == nil && len(s.Trees) > 0 && len(f.Releases) > 0 {
+			f.Releases[len(f.Releases)-1].Origin = s.Trees[0].Origin
+		}
 	}
 }
 

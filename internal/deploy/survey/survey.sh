@@ -1,5 +1,7 @@
 # Prints the facts of a machine, one "KEY VALUE" on each line. It changes nothing, and needs no Drover.
 # $state is the folder of deploy's records.
+: "${state?}"
+
 set +e
 exec 2>/dev/null </dev/null
 each() { sed "s/^/$1 /"; }
@@ -7,6 +9,7 @@ each() { sed "s/^/$1 /"; }
 echo "hostname $(uname -n)"
 echo "kernel $(uname -r)"
 echo "arch $(uname -m)"
+# shellcheck source=/dev/null
 [ -r /etc/os-release ] && (. /etc/os-release; echo "system ${ID:-}"; echo "release ${VERSION_ID:-}")
 command -v apt-get >/dev/null && command -v dpkg-deb >/dev/null && echo apt
 [ -d /run/systemd/system ] && echo systemd
@@ -37,12 +40,14 @@ for record in applied pending installed; do
   [ -f "$state/$record.json" ] && printf '%s\n' "$record $(tr -d '\n' <"$state/$record.json")"
 done
 ssh-keygen -y -P '' -f /var/lib/drover-agent/files/id_ed25519 | cut -d ' ' -f 1,2 | each fileskey
-ls /etc/drover/site.pem /etc/drover/site.key /etc/drover/proxy.key /etc/drover/backup.age /etc/php/*/mods-available/drover.ini | sed 's|.*/||' | each file
+for file in /etc/drover/site.pem /etc/drover/site.key /etc/drover/proxy.key /etc/drover/backup.age /etc/php/*/mods-available/drover.ini; do
+  [ -e "$file" ] && echo "file ${file##*/}"
+done
 for tree in /var/www/releases/*/; do
   [ -d "$tree" ] || continue
   name=$(basename "$tree") current=$(readlink "$tree/current")
-  origin=$(timeout 10 drover files status "$name-releases" --json | sed -n 's/^ *"origin": "\(.*\)",$/\1/p' | head -n 1)
-  echo releases "$name" "${origin:--}" "0${current##*/}" $(ls "$tree/releases")
+  echo "releases $name 0${current##*/} $(find "$tree/releases/" -mindepth 1 -maxdepth 1 -printf '%f ')"
+  printf 'trees %s\n' "$(timeout 10 drover files status "$name-releases" --json | tr -d '\n')"
 done
 
 server=$(command -v mariadbd || command -v mysqld) && echo "dbserver $("$server" --version)"

@@ -1,8 +1,0 @@
-cp -r /usr/share/drover/shop/. /var/www/shop
-install -m 640 -g www-data /dev/stdin /var/www/.settings.new <<END
-writer = {{.WriterVIP}}
-reader = {{.ReaderVIP}}
-password = $(head -c 18 /dev/urandom | base64)
-uploads = /uploads
-END
-mv /var/www/.settings.new /var/www/shop/shop.ini
