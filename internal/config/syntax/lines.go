@@ -50,6 +50,12 @@ func decomment(line string) string {
 	return line[:end]
 }
 
+// splitsWord reports whether a comment's # or ! stands between two parts of an unquoted word.
+func splitsWord(code, comment string) bool {
+	endsInWord := code != "" && !strings.ContainsAny(code[len(code)-1:], " \t\"'{}")
+	return endsInWord && len(comment) > 1 && !strings.ContainsAny(comment[1:2], " \t\r")
+}
+
 // emit splits a fully expanded line at its braces, and adds the resulting statements.
 func (r *reader) emit(line string) error {
 	begin := 0
@@ -148,6 +154,7 @@ func (r *reader) statement(text string, opens bool) error {
 	}
 
 	s := Statement{At: r.at, Words: words, Text: text, Comment: comment, HasBlock: opens, Conditional: r.conditional}
+	s.CutByComment = r.cutsWord
 	if opens {
 		r.blocks = append(r.blocks, &openBlock{statement: s})
 		return nil

@@ -74,6 +74,7 @@ type reader struct {
 
 	conditional bool   // the current line has an "@ID" condition, or comes from a line with one
 	comment     string // of the current line, or of the line that it comes from
+	cutsWord    bool   // the comment begins inside a word
 
 	// What counts against the limits.
 	size, steps, expanded, statements, words, depth int
@@ -107,6 +108,7 @@ func (r *reader) file(path string, file *source) error {
 	comment := r.comment
 	r.included = append(r.included, file.info)
 	r.comment = ""
+	r.cutsWord = false
 	defer func() {
 		r.at = was
 		r.comment = comment
@@ -182,11 +184,15 @@ func (r *reader) line(line string) error {
 	if err := r.spend(line); err != nil {
 		return err
 	}
-	defer func(outer string) { r.comment = outer }(r.comment)
+	defer func(outer string, cutsWord bool) {
+		r.comment = outer
+		r.cutsWord = cutsWord
+	}(r.comment, r.cutsWord)
 
 	code := decomment(line)
 	if code != line {
 		r.comment = line[len(code):]
+		r.cutsWord = splitsWord(code, r.comment)
 		r.warnOfHiddenLine(r.comment)
 	}
 

@@ -25,6 +25,8 @@ type Statement struct {
 	HasBlock bool
 	// Conditional is true if an "@ID" condition has selected the line.
 	Conditional bool
+	// CutByComment is true if the comment begins inside the line's last word, as in a#b.
+	CutByComment bool
 }
 
 // Keyword returns the statement's first word.

@@ -52,7 +52,7 @@ var alertKeywords = keyword.Table[Site]{
 var mailKeywords = keyword.Table[Mail]{
 	{Name: "relay", Values: "HOST [PORT]", Help: "required; the port defaults to 587", Read: readRelay},
 	value("from", "ADDRESS", "the envelope's sender; required", ParseEmail, func(m *Mail) *string { return &m.From }),
-	value("user", "NAME", "the login at the relay", parseLogin, func(m *Mail) *string { return &m.User }),
+	freeText(value("user", "NAME", "the login at the relay", parseLogin, func(m *Mail) *string { return &m.User })),
 	value("password_file", "FILE", "a secret file with its password", ParsePath, func(m *Mail) *string {
 		return &m.PasswordFile
 	}),

@@ -57,12 +57,12 @@ func hostingKeywords[T any](at func(*T) *Hosting) keyword.Table[T] {
 			"WordPress always has wp-config.php, .htaccess and wp-content/uploads", parseRelative, func(t *T) *[]string {
 			return &at(t).Writable
 		}),
-		value("build", `"COMMAND"`, "runs in each new release before it goes to the other servers, as www-data. Only this command may write there, "+
-			"as for a framework's caches", parseCommand, func(t *T) *string { return &at(t).Build }),
-		value("migrate", `"COMMAND"`, "runs once in each new release, as www-data, after a backup", parseCommand, func(t *T) *string {
+		freeText(value("build", `"COMMAND"`, "runs in each new release before it goes to the other servers, as www-data. Only this command may write there, "+
+			"as for a framework's caches", parseCommand, func(t *T) *string { return &at(t).Build })),
+		freeText(value("migrate", `"COMMAND"`, "runs once in each new release, as www-data, after a backup", parseCommand, func(t *T) *string {
 			return &at(t).Migrate
-		}),
-		{
+		})),
+		freeText(keyword.Row[T]{
 			Name:    "cron",
 			Values:  jobSyntax,
 			Repeats: true,
@@ -73,7 +73,7 @@ func hostingKeywords[T any](at func(*T) *Hosting) keyword.Table[T] {
 				at(t).Jobs = append(at(t).Jobs, job)
 				return err
 			},
-		},
+		}),
 	}
 }
 
@@ -103,27 +103,4 @@ func parseRelative(text string) (string, error) {
 		return "", fmt.Errorf("expected a path inside the app's folder, such as storage/uploads, not %q", text)
 	}
 	return ParsePath(clean)
-}
-
-func readPHP(s *Site, l *keyword.Line) error {
-	words := l.Statement().Values()
-	if len(words) != 2 || l.Statement().HasBlock {
-		return errors.New(`expected a name and one value without "=", such as: php memory_limit 256M`)
-	}
-
-	name, err := parseSetting(words[0])
-	if err != nil {
-		return err
-	}
-
-	if _, twice := s.PHP[name]; twice {
-		return fmt.Errorf("%s is set twice: keep one line", name)
-	}
-
-	if s.PHP == nil {
-		s.PHP = map[string]string{}
-	}
-
-	s.PHP[name], err = parseSettingValue(words[1])
-	return err
 }

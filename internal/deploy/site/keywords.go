@@ -110,5 +110,11 @@ var mainKeywords = keyword.Table[Site]{
 	list("install", "PACKAGE...", "Debian's packages for each web server. They stay when you delete the line", parsePackage, func(s *Site) *[]string {
 		return &s.Install
 	}),
-	{Name: "php", Values: "NAME VALUE", Help: "a setting that overrides php.ini and drover.ini, also for commands", Repeats: true, Read: readPHP},
+	freeText(keyword.Row[Site]{
+		Name:    "php",
+		Values:  "NAME VALUE",
+		Help:    "a setting that overrides php.ini and drover.ini, also for commands",
+		Repeats: true,
+		Read:    readPHP,
+	}),
 }

@@ -49,6 +49,9 @@ func (b *BackupPolicy) ReadKey() error {
 	return nil
 }
 
+// maxPassword keeps the line with the password within the 500 characters that msmtp reads.
+const maxPassword = 480
+
 func (m *Mail) readPassword() (err error) {
 	if m == nil || m.PasswordFile == "" {
 		return nil
@@ -60,6 +63,9 @@ func (m *Mail) readPassword() (err error) {
 
 	if m.Password == "" || strings.ContainsFunc(m.Password, unicode.IsControl) {
 		return fmt.Errorf("password_file %s: expected a password on one line", m.PasswordFile)
+	}
+	if len(m.Password) > maxPassword {
+		return fmt.Errorf("password_file %s: expected at most %d bytes, which is all that msmtp takes", m.PasswordFile, maxPassword)
 	}
 
 	return nil
