@@ -200,7 +200,7 @@ var layers = []layer{
 	{"load/limit", []string{"sys/sleep", "daemon/status", "load", "load/site"}},
 	{"load/report", []string{"text/english", "load", "load/site", "load/limit"}},
 
-	{"deploy/site", []string{"text/english", "config/keyword", "agent/backup"}},
+	{"deploy/site", []string{"text/english", "text/glob", "config/keyword", "agent/filesync", "agent/backup"}},
 	{"deploy/host", []string{"text/shell"}},
 	{"deploy/survey", []string{"text/english", "text/shell", "agent/wire", "deploy/site", "deploy/host"}},
 	{"deploy/plan", []string{"text/english", "text/shell", "sys/sleep", "deploy/host"}},

@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/deploy/host"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
@@ -23,6 +23,7 @@ var ErrStopped = errors.New("nothing was changed")
 type Options struct {
 	Program  Program
 	Untested bool // go on with a system that deploy is not tested on
+	Revert   bool // go on with a file that is older than the applied one
 	ReadOnly bool // Apply won't be called, so the machines are not locked
 	Waiting  func(machine string)
 	Report   func(plan.Event)
@@ -36,15 +37,18 @@ type Run struct {
 	Site     site.Site // with the names of all machines
 	Facts    survey.Machines
 	Findings []survey.Finding
-	Needed   plan.Plan // what is left to do, with the checks between and the proof
-	Summary  string    // says what a successful run has done; empty for apply
-	Closing  []string  // the lines after that
-	Migrated bool      // the owner's command has begun
+	Changes  []site.Change // of the site's file, since the last complete run
+	Needed   plan.Plan     // what is left to do, with the checks between and the proof
+	Summary  string        // says what a successful run has done; empty for apply
+	Closing  []string      // the lines after that
+	Migrated bool          // the owner's command has begun
 
+	began             time.Time
 	before            site.Site // the newest record
 	contacts, leaving []*contact
 	work, pages, last plan.Plan // a failure in the last undoes nothing
 	applies           bool      // it makes the machines what the file says, and records that
+	storesFile        bool      // it records only the file
 	missed            error     // the machines that a removal has not reached
 	engine            *plan.Engine
 	unlocks           []func()
@@ -73,6 +77,8 @@ func Prepare(ctx context.Context, d *host.Dialer, s site.Site, o Options) (r *Ru
 		}
 	}
 
+	r.checkAge(o.Revert)
+	r.Findings = append(r.Findings, r.warnings()...)
 	r.checkFolder()
 	install, upgrade := r.installTasks(sources, o.Program)
 
@@ -118,6 +124,8 @@ func (r *Run) inspect(ctx context.Context, o Options) (err error) {
 }
 
 func (r *Run) survey(ctx context.Context, d *host.Dialer, o Options) (err error) {
+	r.began = time.Now()
+
 	r.contacts, err = dial(ctx, d, r.Site.Machines)
 	if errors.Is(err, host.ErrConnection) {
 		return fmt.Errorf("%w\nIf a machine is gone for good, delete its line", err)
@@ -174,34 +182,36 @@ func (r *Run) stopped() bool {
 }
 
 // applied returns the site of the last complete run, or nil.
-func (r *Run) applied() (newest *site.Site) {
-	for _, c := range r.contacts {
-		if a := c.facts.Applied; a != nil && (newest == nil || a.Serial > newest.Serial) {
-			newest = a
-		}
+func (r *Run) applied() *site.Site {
+	if c := lastApplied(r.contacts); c != nil {
+		return c.facts.Applied
 	}
-	return newest
+
+	return nil
 }
 
 // checkFolder checks the apps' folders on this machine. An app that runs does not need its folder.
 func (r *Run) checkFolder() {
-	var folders []string
+	var folders []recipe.Folder
 	applied := r.applied()
 	if r.Site.App == site.Folder && applied == nil {
-		folders = append(folders, r.Site.Folder)
+		folders = append(folders, recipe.Folder{Path: r.Site.Folder, Exclude: r.Site.Exclude})
 	}
 
 	for _, e := range r.Site.Extras {
 		if applied == nil ||
 			!slices.ContainsFunc(applied.Extras, func(old site.Extra) bool { return old.Name == e.Name }) {
-			folders = append(folders, e.Folder)
+			folders = append(folders, recipe.Folder{Path: e.Folder, Exclude: e.Exclude})
 		}
 	}
 
 	for _, folder := range folders {
-		if _, err := os.ReadDir(folder); err != nil {
+		exposed, err := findExposed(folder, site.Folder)
+		r.Findings = append(r.Findings, exposed...)
+
+		if err != nil {
 			r.Findings = append(r.Findings, stop("", "folder", "The app's folder can't be read: %v", err))
-		} else if err := checkPrivate(r.Site, folder); err != nil {
+		} else if err := checkPrivate(r.Site, folder.Path); err != nil {
 			r.Findings = append(r.Findings, stop("", "folder", "%v", err))
 		}
 	}

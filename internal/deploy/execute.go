@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/recipe"
@@ -24,7 +25,7 @@ func (r *Run) Apply(ctx context.Context) (err error) {
 	case !r.applies:
 		err = r.operate(ctx)
 	case len(r.Needed.Changes()) == 0 && r.recorded():
-		err = cmp.Or(r.engine.Commit(ctx), r.engine.Run(ctx, r.pages))
+		err = cmp.Or(r.engine.Commit(ctx), r.storeFile(ctx), r.engine.Run(ctx, r.pages))
 	case r.applied() == nil:
 		err = r.setUp(ctx)
 	default:
@@ -94,7 +95,19 @@ func (r *Run) operate(ctx context.Context) error {
 		return err
 	}
 
-	return r.engine.Commit(ctx)
+	// An interrupt must not make this run look unfinished, or its repetition would roll back once more.
+	ctx, stop := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer stop()
+
+	err := r.engine.Commit(ctx)
+	if err != nil { // Ctrl-C also ends ssh
+		err = r.engine.Commit(ctx)
+	}
+	if err != nil || !r.storesFile {
+		return err
+	}
+
+	return r.storeFile(ctx)
 }
 
 func (r *Run) everywhere(ctx context.Context, title, script string) error {

@@ -157,6 +157,10 @@ func (r *Run) record(ctx context.Context, as string) error {
 		s.Serial++
 	}
 
+	if as == "applied" { // before the record, so that a machine with the new record has its file
+		script += r.fileScript(s.Serial)
+	}
+
 	script += fmt.Sprintf("printf '%%s\\n' %s >record.new\nsync record.new\nmv record.new %s.json\n",
 		shell.Quote(s.Record()), as)
 	if as == "applied" {

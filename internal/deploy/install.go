@@ -3,9 +3,7 @@ package deploy
 import (
 	"archive/tar"
 	"cmp"
-	"crypto/sha256"
 	_ "embed"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -59,18 +57,11 @@ func sourcesOf(s site.Site, p Program) (map[string]source, error) {
 	}
 
 	for arch, src := range all {
-		f, err := os.Open(src.path)
-		if err != nil {
+		var err error
+		if src.sha256, err = hashFile(src.path); err != nil {
 			return nil, err
 		}
 
-		hash := sha256.New()
-		_, err = io.Copy(hash, f)
-		if err := errors.Join(err, f.Close()); err != nil {
-			return nil, err
-		}
-
-		src.sha256 = fmt.Sprintf("%x", hash.Sum(nil))
 		all[arch] = src
 	}
 

@@ -29,11 +29,24 @@ func open(ctx context.Context, d *host.Dialer, s site.Site, o Options) (*Run, er
 		case c.facts.Releasing && !o.releases:
 			return r, errors.New("the last release has not ended: repeat it, or go back with drover deploy apply")
 		case c.facts.Applied == nil || !sameSite(*c.facts.Applied, r.Site):
-			return r, fmt.Errorf("the site's file has changes that %s lacks:\nrun drover deploy apply first, or take them back", c.Name)
+			return r, r.notApplied(c.Name)
 		}
 	}
 
 	return r, nil
+}
+
+// notApplied returns the error for a file that differs from a machine's record.
+func (r *Run) notApplied(machine string) error {
+	c := compare(r.Site, r.contacts)
+	r.Changes = c.changes
+
+	if c.older {
+		r.Findings = append(r.Findings, stop("", "older", "%s", c.olderAdvice()))
+		return ErrStopped
+	}
+
+	return fmt.Errorf("the site's file has changes that %s lacks:\nrun drover deploy apply first, or take them back with: drover deploy fetch", machine)
 }
 
 // sameSite ignores how each administrator logs in.

@@ -1,16 +1,14 @@
 package deploy
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/deploy/host"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
@@ -57,14 +55,7 @@ func PrepareRelease(ctx context.Context, d *host.Dialer, s site.Site, want Relea
 			return r, keyErr
 		}
 
-		err = r.checkUnshared(ctx, x, want)
-		r.work, to = x.Stage(want.Folder)
-		r.noteShared(x, want.Folder)
-
-		r.Closing = []string{"To go back: drover deploy rollback"}
-		if want.Site != "" {
-			r.Closing[0] += " --site " + want.Site
-		}
+		to, err = r.stage(ctx, x, want, o)
 	}
 
 	if err != nil {
@@ -108,82 +99,51 @@ func checkPrivate(s site.Site, folder string) error {
 	return nil
 }
 
-func (r *Run) noteShared(x *recipe.Releaser, folder string) {
-	home, paths := x.Shared()
-	note := func(format string, args ...any) {
-		r.Findings = append(r.Findings, survey.Finding{Check: "release", Text: fmt.Sprintf(format, args...)})
-	}
-	if x.Current() == 1 {
-		note("After this release, the app can change only its writable paths: %s. The rest of %s is no longer served; it stays as release 1.",
-			cmp.Or(strings.Join(paths, ", "), "it has none"), home)
+// stage compares the owner's folder with the site, and plans to bring it to all servers. It returns the release's number.
+func (r *Run) stage(ctx context.Context, x *recipe.Releaser, want Release, o Options) (int, error) {
+	r.checkAge(o.Revert)
+	r.storesFile = true
+
+	if home, paths := x.Shared(); x.Current() == 1 {
+		r.Findings = append(r.Findings, survey.Finding{Check: "release", Text: fmt.Sprintf(
+			"After this release, the app can change only its writable paths: %s. The rest of %s is no longer served; it stays as release 1.",
+			cmp.Or(strings.Join(paths, ", "), "it has none"), home)})
 	}
 
-	if both := slices.DeleteFunc(paths, func(p string) bool { return !exists(folder, p) }); len(both) > 0 {
-		note("Your copy of a writable path counts only if the site lacks it: %s.", strings.Join(both, ", "))
+	folder := x.Folder(want.Folder)
+	origin := r.contacts[slices.IndexFunc(r.contacts, func(c *contact) bool { return c.Name == x.Origin() })]
+	compared := time.Now().Add(origin.facts.Clock)
+
+	differences, err := compareFiles(ctx, origin.host, x, folder)
+	if err != nil {
+		return 0, &plan.TaskError{Machine: origin.Name, Title: "compare the site's files with " + want.Folder, Err: err}
 	}
+
+	exposed, err := findExposed(folder, x.Kind())
+	if err != nil {
+		return 0, err
+	}
+
+	r.Findings = slices.Concat(r.Findings, differences.findings(want.DropFiles), exposed)
+	if r.stopped() {
+		return 0, ErrStopped
+	}
+
+	work, number := x.Stage(want.Folder, commitOf(ctx, want.Folder))
+	r.work = append(r.work, work...)
+	if !want.DropFiles {
+		r.work = append(r.work, x.CheckUnchanged(compared))
+	}
+
+	r.Closing = []string{"To go back: " + rollbackCommand(want.Site)}
+	return number, nil
 }
 
-func exists(folder, name string) bool {
-	_, err := os.Lstat(filepath.Join(folder, name))
-	return err == nil
-}
-
-// checkUnshared refuses a release after which a shared file would be neither writable nor in the folder.
-func (r *Run) checkUnshared(ctx context.Context, x *recipe.Releaser, want Release) error {
-	if want.DropFiles {
-		return nil
+// rollbackCommand returns the command that rolls back a site block's app, or the main app for an empty name.
+func rollbackCommand(block string) string {
+	if block == "" {
+		return "drover deploy rollback"
 	}
 
-	source := x.Unshared()
-	c := r.contacts[slices.IndexFunc(r.contacts, func(c *contact) bool { return c.Name == source.Machine })]
-	lost := &lostFiles{folder: want.Folder}
-	if err := c.host.Run(ctx, source.Script, nil, lost); err != nil {
-		return &plan.TaskError{Machine: c.Name, Title: "list the site's files", Err: err}
-	}
-
-	if lost.count == 0 {
-		return nil
-	}
-
-	slices.Sort(lost.places)
-	return fmt.Errorf("the site has files that the release lacks, %d in all:\n  %s\n"+
-		"Copy them into your folder, or name them in a line: writable PATH\nTo go on without them, pass --drop-files\n%w",
-		lost.count, strings.Join(lost.places, "\n  "), ErrStopped)
-}
-
-// lostFiles takes names that end with NUL, and counts the names that a folder lacks.
-type lostFiles struct {
-	folder string
-	rest   []byte
-	count  int
-	places []string // the first few, each cut after its first part that the folder lacks
-}
-
-func (l *lostFiles) Write(p []byte) (int, error) {
-	const maxPlaces, maxName = 10, 1 << 16
-	names := bytes.Split(append(l.rest, p...), []byte{0})
-	l.rest = names[len(names)-1]
-	if len(l.rest) > maxName {
-		return 0, errors.New("a name is too long")
-	}
-
-	for _, raw := range names[:len(names)-1] {
-		name := path.Clean("/" + string(raw))[1:]
-		if exists(l.folder, name) {
-			continue
-		}
-
-		for path.Dir(name) != "." && !exists(l.folder, path.Dir(name)) {
-			name = path.Dir(name)
-		}
-
-		name = strings.ReplaceAll(host.Printable(name), "\n", "?")
-		l.count++
-
-		if len(l.places) < maxPlaces && !slices.Contains(l.places, name) {
-			l.places = append(l.places, name)
-		}
-	}
-
-	return len(p), nil
+	return "drover deploy rollback --site " + block
 }

@@ -8,7 +8,6 @@ import (
 	"os"
 	"strings"
 	"testing"
-	"testing/iotest"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
@@ -136,15 +135,6 @@ func TestStatusWithoutBackup(t *testing.T) {
 		if len(s.Problems) != 0 {
 			t.Errorf("a site without an app has the problems %q", s.Problems)
 		}
-	}
-}
-
-func TestLostFiles(t *testing.T) {
-	lost := &lostFiles{folder: t.TempDir()}
-	must.NoError(t, os.MkdirAll(lost.folder+"/plugins/kept", 0o755))
-	_, err := io.Copy(lost, iotest.OneByteReader(strings.NewReader("./plugins/kept\x00./plugins/shop/a\x00./plugins/shop/b/c\x00./a\nb\x00")))
-	if got := fmt.Sprint(lost.count, lost.places, err); got != "3 [plugins/shop a?b] <nil>" {
-		t.Errorf("got %s", got)
 	}
 }
 

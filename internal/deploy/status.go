@@ -44,6 +44,15 @@ type ReleaseStatus struct {
 	Host    string `json:"host"`
 	Current int    `json:"current"`
 	Kept    []int  `json:"kept"`
+
+	Sources []ReleaseSource `json:"sources"` // of the kept ones
+}
+
+// A ReleaseSource says where a release is from.
+type ReleaseSource struct {
+	Number   int       `json:"number"`
+	Uploaded time.Time `json:"uploaded,omitzero"`
+	Commit   string    `json:"commit,omitempty"` // in git, with +changes if the folder differed from that
 }
 
 // JobStatus describes the last run of a cron job. It has only the name before the first.
@@ -53,6 +62,8 @@ type JobStatus struct {
 	Ended   time.Time `json:"ended,omitzero"`
 	Status  int       `json:"status"`
 }
+
+const notApplied = "The site's file has changes that are not applied."
 
 const statusScript = `set +e
 cat ` + recipe.JobResults + `/* | sed 's/^/job /'
@@ -98,7 +109,17 @@ func (v *Session) Status(ctx context.Context) Status {
 	}
 
 	for _, r := range recipe.Releases(v.Site, facts) {
-		s.Releases = append(s.Releases, ReleaseStatus{r.App, r.Current, r.Kept})
+		release := ReleaseStatus{Host: r.App, Current: r.Current, Kept: r.Kept}
+		for _, n := range r.Kept {
+			release.Sources = append(release.Sources, ReleaseSource{n, r.Sources[n].Uploaded, r.Sources[n].Commit})
+		}
+
+		s.Releases = append(s.Releases, release)
+	}
+
+	if c := compare(v.Site, v.contacts); c.older {
+		s.Notices = slices.DeleteFunc(s.Notices, func(text string) bool { return text == notApplied })
+		s.Notices = append(s.Notices, c.olderAdvice())
 	}
 
 	return s
@@ -130,7 +151,7 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 	case f.Pending != nil:
 		s.problem(unfinished)
 	case !sameSite(*f.Applied, want):
-		addOnce(&s.Notices, "The site's file has changes that are not applied.")
+		addOnce(&s.Notices, notApplied)
 	}
 
 	if c.Has(site.Web) && len(s.Jobs) > 0 && !slices.Contains(f.Units, "cron") {

@@ -24,6 +24,7 @@ import (
 type change struct {
 	*deployFlags
 	yes, dryRun, check, print, untested bool
+	verbose, revert                     bool
 	destroys                            bool // it needs an answer or --yes even without a terminal
 }
 
@@ -35,8 +36,9 @@ type changeReport struct {
 	Error     string           `json:"error,omitempty"`
 	Machines  []machineReport  `json:"machines"`
 	Findings  []survey.Finding `json:"findings"`
-	Plan      []taskReport     `json:"plan"`  // the changes that were needed
-	Tasks     []taskReport     `json:"tasks"` // what has run, in the order of its end
+	Changes   []site.Change    `json:"changes"` // of the site's file
+	Plan      []taskReport     `json:"plan"`    // the changes that were needed
+	Tasks     []taskReport     `json:"tasks"`   // what has run, in the order of its end
 	Addresses []string         `json:"addresses,omitempty"`
 	Summary   string           `json:"summary,omitempty"`  // of the commands other than apply
 	Undone    bool             `json:"undone,omitempty"`   // it has failed, and has taken its changes back
@@ -55,7 +57,16 @@ type taskReport struct {
 func (f *change) addFlags(cmd *cobra.Command) {
 	cmd.Flags().BoolVarP(&f.yes, "yes", "y", false, "don't ask")
 	cmd.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only check, and show the plan")
+	cmd.Flags().BoolVarP(&f.verbose, "verbose", "v", false, "list each step, as in a pipe, and each file")
 }
+
+func (f *change) addRevertFlag(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.revert, "revert", false, "go on although the file is older than the applied one")
+}
+
+// isBrief reports whether the run is for a person who wants only what needs attention. A line that is redrawn then
+// shows the progress.
+func (f *change) isBrief(p *ui.Printer) bool { return p.Color && !f.verbose && !f.dryRun }
 
 // execute logs in to the machines and runs the change. With --json it prints a report, also after an error.
 func (f *change) execute(cmd *cobra.Command, env *ui.Env, prepare preparer) error {
@@ -63,6 +74,7 @@ func (f *change) execute(cmd *cobra.Command, env *ui.Env, prepare preparer) erro
 		Outcome:  "stopped",
 		Machines: []machineReport{},
 		Findings: []survey.Finding{},
+		Changes:  []site.Change{},
 		Plan:     []taskReport{},
 		Tasks:    []taskReport{},
 	}
@@ -104,12 +116,13 @@ func (f *change) run(
 		env.Stdout = env.Stderr
 	}
 	p := ui.NewPrinter(&env)
-	progress := newDeployProgress(p)
+	progress := &deployProgress{p: p, brief: f.isBrief(p)}
 
 	_ = p.Printf("Checking %s.\n", human.Count(len(s.Machines), "machine"))
 	r, err := prepare(deploy.Options{
 		Program:  runningProgram(),
 		Untested: f.untested,
+		Revert:   f.revert,
 		ReadOnly: planOnly,
 		Waiting:  func(machine string) { _ = p.Printf("Waiting for a task of an earlier run on %s.\n", machine) },
 		Report: func(e plan.Event) {
@@ -123,7 +136,10 @@ func (f *change) run(
 
 	report.Machines = machineReports(r.Site, r.Facts)
 	report.Findings = append(report.Findings, r.Findings...)
-	printFindings(p, r.Findings)
+	report.Changes = append(report.Changes, r.Changes...)
+
+	printChanges(p, r.Changes)
+	printFindings(p, r.Findings, f.verbose)
 	if err != nil {
 		return err
 	}
@@ -178,9 +194,14 @@ func (f *change) showPlan(p *ui.Printer, env *ui.Env, r *deploy.Run, report *cha
 		return nil
 	}
 
-	if !f.print || len(changes) == 0 {
+	switch {
+	case len(changes) == 0:
+		_ = p.Printf("\nNothing to change.\n")
+	case !f.print && f.isBrief(p):
+		printBriefPlan(p, changes)
+	case !f.print:
 		printPlan(p, changes)
-	} else {
+	default:
 		report.Commands = r.Needed.Commands(r.Destination)
 		if !f.json {
 			err = ui.NewPrinter(env).Printf("%s", report.Commands)

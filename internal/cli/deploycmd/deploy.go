@@ -7,8 +7,10 @@ import (
 	"fmt"
 	"io/fs"
 	"os/signal"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/cli/exit"
@@ -17,8 +19,8 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy"
 	"github.com/drover-lvs/drover/internal/deploy/host"
 	"github.com/drover-lvs/drover/internal/deploy/site"
-	"github.com/drover-lvs/drover/internal/deploy/survey"
 	"github.com/drover-lvs/drover/internal/text/input"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // deployFlags are the flags that all subcommands share.
@@ -54,6 +56,7 @@ or as a user with sudo. It uses your ssh configuration, and checks host keys.`,
 		newApplyCommand(env, &f),
 		newReleaseCommand(env, &f),
 		newRollbackCommand(env, &f),
+		newFetchCommand(env, &f),
 		newStatusCommand(env, &f),
 		newLogsCommand(env, &f),
 		newRunCommand(env, &f),
@@ -111,23 +114,31 @@ func (f *deployFlags) connect(cmd *cobra.Command, user *dialogue, use func(conte
 
 	err := use(ctx, d)
 	if _, final := errors.AsType[*exit.Error](err); err != nil && !final && ctx.Err() != nil {
-		return fmt.Errorf("interrupted: run %s again to continue", cmd.CommandPath())
+		return fmt.Errorf("interrupted: to continue, run: %s", commandLine(cmd))
 	}
 
 	return err
 }
 
-// printFindings prints the findings with an empty line before them, or nothing.
-func printFindings(p *ui.Printer, findings []survey.Finding) {
-	for i, f := range findings {
-		if i == 0 {
-			_ = p.Printf("\n")
+// commandLine returns the command as the user has typed it. Without its flags, it could work on another site.
+func commandLine(cmd *cobra.Command) string {
+	var words []string
+	cmd.Flags().Visit(func(flag *pflag.Flag) {
+		switch list, isList := flag.Value.(pflag.SliceValue); {
+		case isList:
+			for _, item := range list.GetSlice() {
+				words = append(words, "--"+flag.Name, item)
+			}
+		case flag.NoOptDefVal == "":
+			words = append(words, "--"+flag.Name, flag.Value.String())
+		case flag.Value.String() == flag.NoOptDefVal:
+			words = append(words, "--"+flag.Name)
 		}
+	})
 
-		if f.Stops {
-			_ = p.Paragraph(ui.Red, "problem: "+f.String(), "  ")
-		} else {
-			_ = p.Paragraph(ui.Yellow, "note: "+f.String(), "  ")
-		}
+	if cmd.ArgsLenAtDash() >= 0 {
+		words = append(words, "--")
 	}
+
+	return strings.TrimSpace(cmd.CommandPath() + " " + shell.Quote(append(words, cmd.Flags().Args()...)...))
 }

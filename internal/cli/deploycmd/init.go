@@ -203,7 +203,7 @@ func initSite(ctx context.Context, env *ui.Env, f *deployFlags, d *host.Dialer, 
 
 	_ = p.Printf("\n")
 	_ = p.Table(rows)
-	printFindings(p, findings)
+	printFindings(p, findings, false)
 	if err != nil {
 		return err
 	}

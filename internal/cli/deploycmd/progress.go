@@ -12,44 +12,16 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 )
 
-// printPlan prints each phase with its tasks. A task that several machines get has one line.
-func printPlan(p *ui.Printer, changes plan.Plan) {
-	if len(changes) == 0 {
-		_ = p.Printf("\nNothing to change.\n")
-		return
-	}
-
-	_ = p.Printf("\nThe plan:\n")
-
-	for _, phase := range changes {
-		if phase.Rolling && len(plan.Machines(phase.Tasks)) > 1 {
-			phase.Title += ", one machine at a time"
-		}
-
-		_ = p.Printf("  %s\n", p.Styled(ui.Bold, phase.Title))
-
-		var titles []string
-		machines := map[string][]string{}
-		for _, t := range phase.Tasks {
-			if machines[t.Title] == nil {
-				titles = append(titles, t.Title)
-			}
-			machines[t.Title] = append(machines[t.Title], t.Machine)
-		}
-
-		for _, title := range titles {
-			_ = p.Paragraph(ui.Plain, "    "+strings.Join(machines[title], ", ")+": "+title, "  ")
-		}
-	}
-}
-
 // A deployProgress prints a line for each task that has ended. A terminal also gets a last line, which is redrawn,
 // with the tasks that are running. Anything else gets a line for a task that takes long.
 type deployProgress struct {
 	p *ui.Printer
+	// brief leaves out the tasks that go well, apart from their output. An undo is always shown.
+	brief bool
 
 	mu      sync.Mutex // protects the fields below, and the printer
 	phase   string
+	output  string // the last that showOutput has printed
 	running []runningTask
 	changed int
 }
@@ -59,8 +31,6 @@ type runningTask struct {
 	began     time.Time
 	mentioned bool
 }
-
-func newDeployProgress(p *ui.Printer) *deployProgress { return &deployProgress{p: p} }
 
 // start keeps the display current until stop is called.
 func (d *deployProgress) start() (stop func()) {
@@ -98,18 +68,13 @@ func (d *deployProgress) show(e plan.Event) {
 	defer d.showRunning()
 
 	d.erase()
-	if e.Phase != d.phase {
-		d.phase = e.Phase
-		_ = d.p.Printf("\n%s\n", d.p.Styled(ui.Bold, e.Phase))
-	}
-
 	d.running = slices.DeleteFunc(d.running, func(t runningTask) bool { return t.Machine == e.Machine })
+
 	word := "ok     "
 	colour := ui.Plain
 	switch e.Outcome {
 	case plan.Started:
 		d.running = append(d.running, runningTask{Event: e, began: time.Now()})
-		return
 	case plan.Failed:
 		word = "failed "
 		colour = ui.Red
@@ -118,9 +83,39 @@ func (d *deployProgress) show(e plan.Event) {
 		d.changed++
 	}
 
+	if d.brief && e.Outcome != plan.Failed && e.Phase != plan.UndoTitle {
+		d.showOutput(e)
+		return
+	}
+
+	if e.Phase != d.phase {
+		d.phase = e.Phase
+		_ = d.p.Printf("\n%s\n", d.p.Styled(ui.Bold, e.Phase))
+	}
+	if e.Outcome == plan.Started {
+		return
+	}
+
 	d.line(colour, word, e, " ("+human.Elapsed(e.Took)+")")
 	for line := range strings.Lines(e.Output) {
 		_ = d.p.Paragraph(ui.Plain, "           "+strings.TrimRight(line, "\n"), "")
+	}
+}
+
+// showOutput prints a task's output without a heading, unless another machine's task has just printed the same.
+func (d *deployProgress) showOutput(e plan.Event) {
+	if e.Output == "" || e.Output == d.output {
+		return
+	}
+	if d.output == "" {
+		_ = d.p.Printf("\n")
+	}
+
+	d.output = e.Output
+	for line := range strings.Lines(e.Output) {
+		if line = strings.TrimRight(line, "\n"); line != "" {
+			_ = d.p.Paragraph(ui.Plain, line, "  ")
+		}
 	}
 }
 

@@ -16,18 +16,20 @@ const siteUsage = "the `NAME` of a site block (default: the main app)"
 
 func newReleaseCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
 	var want deploy.Release
-	cmd := releaseCommand(env, shared, &want)
+	f := &change{deployFlags: shared}
+	cmd := releaseCommand(env, f, &want)
 	cmd.Use = "release FOLDER"
 	cmd.Short = "Put new code live on all servers"
 
-	cmd.Long = `Upload FOLDER without .git, and run "build". If there is a line "migrate", take
-a backup and run it. Each server then tries the first page of the new code. If
-that works, they all switch. If the proof fails, the old code comes back. Five
-releases are kept.
+	cmd.Long = `Upload FOLDER without .git and what "exclude" names, and run "build". If there
+is a line "migrate", take a backup and run it. Each server then tries the first
+page of the new code. If that works, they all switch. If the proof fails, the
+old code comes back. Five releases are kept.
 
 PHP can't change a release. The paths in "writable" lines stay shared between
-releases and servers. The command refuses if other shared files would be lost;
-logs and WordPress's caches don't count.`
+releases and servers, and the command names your files there that differ. It
+refuses if other shared files would be lost, or are newer than yours; logs and
+WordPress's caches don't count.`
 
 	cmd.Args = cobra.MatchAll(usage.ExactArgs("FOLDER", 1), func(_ *cobra.Command, args []string) error {
 		want.Folder = args[0]
@@ -37,12 +39,13 @@ logs and WordPress's caches don't count.`
 		return nil
 	})
 
-	cmd.Flags().BoolVar(&want.DropFiles, "drop-files", false, "go on although shared files are missing from FOLDER")
+	cmd.Flags().BoolVar(&want.DropFiles, "drop-files", false, "go on although FOLDER lacks changes of the site's")
+	f.addRevertFlag(cmd)
 	return cmd
 }
 
 func newRollbackCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
-	cmd := releaseCommand(env, shared, new(deploy.Release))
+	cmd := releaseCommand(env, &change{deployFlags: shared}, new(deploy.Release))
 	cmd.Use = "rollback"
 	cmd.Short = "Go back to the code of the release before"
 	cmd.Args = usage.NoArgs
@@ -52,8 +55,7 @@ code goes back: the database and the writable files stay as they are.`
 	return cmd
 }
 
-func releaseCommand(env *ui.Env, shared *deployFlags, want *deploy.Release) *cobra.Command {
-	f := change{deployFlags: shared}
+func releaseCommand(env *ui.Env, f *change, want *deploy.Release) *cobra.Command {
 	cmd := &cobra.Command{RunE: func(cmd *cobra.Command, _ []string) error {
 		prepare := func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {
 			return deploy.PrepareRelease(ctx, d, s, *want, o)

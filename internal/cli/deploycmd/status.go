@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -67,6 +68,7 @@ func printStatus(p *ui.Printer, s deploy.Status, now time.Time) {
 
 	machines := [][]ui.Cell{ui.Header("machine", "address", "director", "database", "drover")}
 	releases := [][]ui.Cell{ui.Header("site", "release", "kept")}
+	sources := [][]ui.Cell{ui.Header("site", "number", "uploaded", "commit")}
 	jobs := [][]ui.Cell{ui.Header("job", "last run", "on", "status")}
 
 	for _, m := range s.Machines {
@@ -78,6 +80,15 @@ func printStatus(p *ui.Printer, s deploy.Status, now time.Time) {
 
 	for _, r := range s.Releases {
 		releases = append(releases, row(r.Host, fmt.Sprint(r.Current), strings.Trim(fmt.Sprint(r.Kept), "[]")))
+
+		for _, source := range slices.Backward(r.Sources) {
+			var uploaded string
+			if !source.Uploaded.IsZero() {
+				uploaded = source.Uploaded.Local().Format("2006-01-02 15:04")
+			}
+
+			sources = append(sources, row(r.Host, fmt.Sprint(source.Number), uploaded, source.Commit))
+		}
 	}
 
 	for _, j := range s.Jobs {
@@ -88,7 +99,7 @@ func printStatus(p *ui.Printer, s deploy.Status, now time.Time) {
 		}
 	}
 
-	for _, rows := range [][][]ui.Cell{machines, releases, jobs} {
+	for _, rows := range [][][]ui.Cell{machines, releases, sources, jobs} {
 		if len(rows) > 1 {
 			_ = p.Printf("\n")
 			_ = p.Table(rows)

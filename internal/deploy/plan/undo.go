@@ -18,6 +18,9 @@ import (
 // that fails also takes back what a killed run has left. The scripts' numbers count up across all
 // machines. Each begins with its task's title, as a comment.
 
+// UndoTitle is the title of the phase that takes changes back.
+const UndoTitle = "Undo"
+
 type journalEntry struct {
 	number         int64
 	machine, title string
@@ -125,7 +128,7 @@ func (e *Engine) Try(ctx context.Context, p Plan) error {
 	for _, entry := range entries {
 		// An entry that fails goes too: older ones follow it, so it would be wrong later.
 		script := fmt.Sprintf("undo=%s/%d\n", e.journal(), entry.number) + `trap 'rm -f "$undo" "$undo.old"' EXIT` + "\n" + subshell(`. "$undo"`)
-		if err := e.runTask(ctx, Phase{Title: "Undo"}, Task{Title: "undo: " + entry.title, Machine: entry.machine, Done: "false", Script: script}); err != nil {
+		if err := e.runTask(ctx, Phase{Title: UndoTitle}, Task{Title: "undo: " + entry.title, Machine: entry.machine, Done: "false", Script: script}); err != nil {
 			failure.Failed = errors.Join(failure.Failed, err)
 		} else {
 			failure.Undone++

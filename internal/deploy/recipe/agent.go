@@ -13,7 +13,9 @@ import (
 )
 
 const (
-	agentFile   = "/etc/drover/drover.conf"
+	// AgentFile is the agent's configuration on each machine.
+	AgentFile = "/etc/drover/drover.conf"
+
 	filesState  = "/var/lib/drover-agent/files"
 	reloadAgent = "systemctl start drover-agent\ndrover agent reload\n"
 
@@ -37,7 +39,7 @@ func (r *recipe) agents() plan.Plan {
 		if m.Has(site.Database) {
 			task.File.Then = "[ -e " + replicated + " ] || exit 0\n" + reloadAgent
 			if !r.applied {
-				task.Done = "grep -qs '^backup' " + agentFile
+				task.Done = "grep -qs '^backup' " + AgentFile
 			}
 		}
 
@@ -58,10 +60,10 @@ func (r *recipe) agents() plan.Plan {
 
 func (r *recipe) agentConfig(m site.Machine, withBackup bool) *plan.File {
 	return &plan.File{
-		Path:     agentFile,
+		Path:     AgentFile,
 		Content:  view{recipe: r, Self: m, WithBackup: withBackup && m.Has(site.Database)}.render("drover.conf"),
 		Validate: `drover agent check -f "$new"`,
-		Foreign:  `[ "$(tr -d ' \n' <` + agentFile + `)" = 'cluster{}' ]`,
+		Foreign:  `[ "$(tr -d ' \n' <` + AgentFile + `)" = 'cluster{}' ]`,
 	}
 }
 

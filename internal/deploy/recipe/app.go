@@ -44,7 +44,7 @@ func (r *recipe) installApps() (phases plan.Plan) {
 			files = slices.Insert(files, 0, plan.Task{
 				Title:  "upload the folder",
 				Done:   "[ -L " + a.Root + " ]",
-				Stdin:  upload(a.source),
+				Stdin:  upload(Folder{a.source, a.Exclude}),
 				Script: vars{"home": a.Home()}.script("link-public.sh", "upload.sh"),
 				Undo:   vars{"tree": a.Name, "home": a.Home(), "code": a.Code, "saved": savedFolder}.script("upload-undo.sh"),
 			})

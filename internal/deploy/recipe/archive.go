@@ -8,23 +8,33 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // upload returns a folder of the administrator's machine as a task's input, for tar -xz.
-func upload(folder string) *plan.Source {
+func upload(folder Folder) *plan.Source {
+	tar := []string{"tar", "-C", folder.Path, "--exclude=.git"}
+	for _, pattern := range folder.Exclude {
+		if strings.HasPrefix(pattern, "/") {
+			pattern = "." + pattern
+		}
+		tar = append(tar, "--exclude="+pattern)
+	}
+
 	return &plan.Source{
 		Machine: plan.Local,
-		Script:  "tar -C " + quote(folder) + " --exclude=.git -cz .",
+		Script:  shell.Quote(tar...) + " -cz .",
 		Open:    func() (io.ReadCloser, error) { return archive(folder) },
 	}
 }
 
-// archive returns a folder's files, folders and symbolic links as a tar stream, without git's own folder. It is
-// compressed, because tar would accept a plain stream that breaks off between two files.
-func archive(folder string) (io.ReadCloser, error) {
-	if _, err := os.ReadDir(folder); err != nil {
+// archive returns a folder as a tar stream. It is compressed,
+// because tar would accept a plain stream that breaks off between two files.
+func archive(folder Folder) (io.ReadCloser, error) {
+	if _, err := os.ReadDir(folder.Path); err != nil {
 		return nil, err
 	}
 
@@ -32,18 +42,8 @@ func archive(folder string) (io.ReadCloser, error) {
 	go func() {
 		compressed, _ := gzip.NewWriterLevel(writer, gzip.BestSpeed)
 		out := tar.NewWriter(compressed)
-		err := filepath.WalkDir(folder+"/", func(path string, entry fs.DirEntry, err error) error {
-			name, _ := filepath.Rel(folder, path) // unlike an fs.FS, this takes names that are not UTF-8
-			switch {
-			case err != nil || name == ".":
-				return err
-			case entry.Name() == ".git" && entry.IsDir():
-				return fs.SkipDir
-			case entry.Type()&^(fs.ModeDir|fs.ModeSymlink) != 0:
-				return nil
-			}
-
-			return addFile(out, path, name)
+		err := folder.Walk(func(name string, _ fs.DirEntry) error {
+			return addFile(out, filepath.Join(folder.Path, name), name)
 		})
 		if err == nil {
 			err = errors.Join(out.Close(), compressed.Close())

@@ -20,7 +20,7 @@ func TestArchive(t *testing.T) {
 	write(t, filepath.Join(folder, ".git/config"), "secret", 0o644)
 	must.NoError(t, os.Symlink("../outside", filepath.Join(folder, "link")))
 
-	stream, err := archive(folder)
+	stream, err := archive(Folder{Path: folder})
 	must.NoError(t, err)
 	defer stream.Close()
 

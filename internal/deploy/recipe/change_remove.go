@@ -221,7 +221,7 @@ func (r *recipe) moveOrigins(title string, from site.Machine, flags string) plan
 	}
 
 	task.Func = func(ctx context.Context, m plan.Remote) error {
-		config, err := m.Output(ctx, "[ ! -e "+agentFile+" ] || cat "+agentFile)
+		config, err := m.Output(ctx, "[ ! -e "+AgentFile+" ] || cat "+AgentFile)
 		if err != nil {
 			return err
 		}

@@ -85,7 +85,7 @@ func TestSuccessorComesLast(t *testing.T) {
 		for _, task := range phase.Tasks {
 			switch {
 			case task.File == nil:
-			case task.File.Path == agentFile && !strings.Contains(task.File.Content, "origin rs2\n"):
+			case task.File.Path == AgentFile && !strings.Contains(task.File.Content, "origin rs2\n"):
 				t.Errorf("%s gets:\n%s", task.Machine, task.File.Content)
 			case task.File.Path == directorFile && task.Machine == "rs2":
 				inPools = append(inPools, strings.Contains(task.File.Content, "192.0.2.14 80"))

@@ -140,11 +140,11 @@ func (r *recipe) checkBackupPolicy() error {
 	if r.KeyFile == "" && len(r.BackupLines) == 0 {
 		return nil
 	}
-	return r.checkOwns("the backup block", agentFile)
+	return r.checkOwns("the backup block", AgentFile)
 }
 
 func (r *recipe) checkOwnsVirtualHost(what string) error {
-	return r.checkOwns(what, r.virtualHost(r.origin).File.Path, agentFile)
+	return r.checkOwns(what, r.virtualHost(r.origin).File.Path, AgentFile)
 }
 
 // checkOwns refuses what would have no effect, because the owner keeps one of its files.

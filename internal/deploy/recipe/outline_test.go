@@ -139,7 +139,7 @@ func (s *scene) released() {
 func (s *scene) releasePlan(t *testing.T) plan.Plan {
 	x, err := NewReleaser(s.Site, s.facts, "")
 	must.NoError(t, err)
-	p, next := x.Stage("code")
+	p, next := x.Stage("code", "")
 	return slices.Concat(p, x.Switch(next, nil), x.FreeCache())
 }
 

@@ -220,7 +220,7 @@ func TestQuickProbe(t *testing.T) {
 		s := newScene(row.app, 3)
 		s.HTTPS = row.https
 		s.Machines[0].Roles = append(s.Machines[0].Roles, site.Web)
-		if text := s.file(t, "rs1", agentFile); !strings.Contains(text, "\n    quiet_ports "+row.ports+"\n") {
+		if text := s.file(t, "rs1", AgentFile); !strings.Contains(text, "\n    quiet_ports "+row.ports+"\n") {
 			t.Errorf("%s: want the quiet ports %s in\n%s", name, row.ports, text)
 		}
 		if text := s.file(t, "rs1", "/etc/keepalived/keepalived.conf"); strings.Count(text, "quick_probe") != row.probed {
@@ -304,9 +304,9 @@ func TestWhoFounds(t *testing.T) {
 func TestRunningSiteKeepsItsApp(t *testing.T) {
 	for _, app := range []site.App{site.WordPress, site.Shop, site.Folder, site.Existing} {
 		s := newScene(app, 3)
-		first := s.file(t, "rs3", agentFile)
+		first := s.file(t, "rs3", AgentFile)
 		s.deployed("rs2")
-		if diff := cmp.Diff(first, s.file(t, "rs3", agentFile)); diff != "" {
+		if diff := cmp.Diff(first, s.file(t, "rs3", AgentFile)); diff != "" {
 			t.Errorf("%s: drover.conf (-first run +second run):\n%s", app, diff)
 		}
 
@@ -320,7 +320,7 @@ func TestRunningSiteKeepsItsApp(t *testing.T) {
 func TestAutomaticFailoverNeedsThree(t *testing.T) {
 	s := newScene(site.Shop, 2)
 	for _, want := range []int{0, 2} { // the database, and the shop's code
-		if got := strings.Count(s.file(t, "rs1", agentFile), "failover auto"); got != want {
+		if got := strings.Count(s.file(t, "rs1", AgentFile), "failover auto"); got != want {
 			t.Errorf("%d machines: %d lines with failover auto, want %d", len(s.Machines), got, want)
 		}
 		s.add(site.Witness)
@@ -333,7 +333,7 @@ func TestSSHOnAnotherPort(t *testing.T) {
 		f.Listeners = []survey.Listener{{Port: 6010, Program: "sshd"}, {Port: 8022, Program: "sshd"}}
 	})
 
-	got := s.file(t, "rs1", agentFile) + s.file(t, "rs1", backupHosts)
+	got := s.file(t, "rs1", AgentFile) + s.file(t, "rs1", backupHosts)
 	for _, want := range []string{"server rs2 192.0.2.12:8022\n", "ssh://backups@192.0.2.12:8022/", "[192.0.2.12]:8022 ssh-ed25519 AAAArs2\n"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in\n%s", want, got)

@@ -2,10 +2,12 @@ package recipe
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
@@ -83,7 +85,7 @@ func NewReleaser(s site.Site, facts survey.Machines, name string) (*Releaser, er
 
 	named := func(name string) func(site.Machine) bool { return func(m site.Machine) bool { return m.Name == name } }
 	origin := prefer(r.FileServers, named(a.releases.Origin), named(r.FirstOrigin()))
-	return &Releaser{r, a, origin}, cmp.Or(r.check(), r.checkOwnsVirtualHost("a release"))
+	return &Releaser{r, a, origin}, cmp.Or(r.checkApps(), r.checkOwnsVirtualHost("a release"))
 }
 
 // Current returns the number of the release that is live. It is 1 for the code in the shared tree.
@@ -92,9 +94,25 @@ func (x *Releaser) Current() int { return max(1, x.app.releases.Current) }
 // Shared returns the app's folder in the shared tree, and the paths in it that all releases share.
 func (x *Releaser) Shared() (folder string, paths []string) { return x.app.Code, x.app.Shared() }
 
-// Unshared returns a script that lists the files which the app shares today, and would not in a new
-// release. Each name ends with NUL.
-func (x *Releaser) Unshared() plan.Source {
+// Origin returns the name of the machine that makes the releases.
+func (x *Releaser) Origin() string { return x.origin.Name }
+
+// Folder returns the owner's folder at a path, as a release uploads it.
+func (x *Releaser) Folder(path string) Folder { return Folder{path, x.app.Exclude} }
+
+// Kind returns what kind of app it is.
+func (x *Releaser) Kind() site.App { return x.app.Kind }
+
+func (x *Releaser) places() vars {
+	return vars{"shared": x.app.Code, "live": x.app.ReleaseTree().Path + "/current/app"}
+}
+
+// Hashes returns a script for the origin, which prints the hashes of the site's files that its input names.
+func (x *Releaser) Hashes() string { return x.places().script("release-hashes.sh") }
+
+// ListUnshared returns a script for the origin. It lists the files which the app shares today and would not in a new
+// release, if they have changed since a moment. Each record has the file's time and name, and ends with NUL.
+func (x *Releaser) ListUnshared(since time.Time) string {
 	a := x.app
 
 	tests := []string{"-name", "*.log", "-o", "-name", ".drover-*"}
@@ -105,16 +123,41 @@ func (x *Releaser) Unshared() plan.Source {
 		tests = append(tests, "-o", "-path", "./"+name, "-o", "-path", "./"+name+"/*")
 	}
 
-	v := vars{"shared": a.Code, "live": a.ReleaseTree().Path + "/current/app"}
-	return plan.Source{Machine: x.origin.Name, Script: arguments(tests...) + v.script("release-unshared.sh")}
+	v := x.places()
+	v["since"] = "0"
+	if !since.IsZero() {
+		v["since"] = fmt.Sprintf("%d.%09d", since.Unix(), since.Nanosecond())
+	}
+
+	return arguments(tests...) + v.script("release-unshared.sh")
+}
+
+// CheckUnchanged returns the phase that fails if the site has changed files since a moment, which the release would stop
+// serving.
+func (x *Releaser) CheckUnchanged(since time.Time) plan.Phase {
+	list := "(\n" + x.ListUnshared(since) + ") | cut -z -d ' ' -f 2- | head -z -n 10 | tr '\\0' '\\n'"
+
+	return plan.Phase{Title: "Compare the files again", Tasks: on(x.origin, plan.Task{
+		Title:  "find no new change of the site's",
+		Check:  true,
+		Manual: list,
+		Func: func(ctx context.Context, m plan.Remote) error {
+			names, err := m.Output(ctx, list)
+			if err != nil || names == "" {
+				return err
+			}
+
+			return fmt.Errorf("the site has changed these files during the release:\n%s", strings.TrimSpace(names))
+		},
+	})}
 }
 
 // Stage returns the plan that brings a folder to all servers and runs the migration, and the new release's number.
-func (x *Releaser) Stage(folder string) (plan.Plan, int) {
+func (x *Releaser) Stage(folder, commit string) (plan.Plan, int) {
 	r := x.r
 	a := x.app
 	next := slices.Max(append([]int{1}, a.releases.Kept...)) + 1
-	stage := newStaging(*a, next).task(folder)
+	stage := newStaging(*a, next, commit).task(folder)
 
 	phases := append(x.convert(),
 		// Staging removes the release that a killed run may have left the servers with.

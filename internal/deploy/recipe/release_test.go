@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
@@ -29,7 +31,7 @@ func TestReleasesInTheWay(t *testing.T) {
 		"a killed conversion": {current(0, 1), "no earlier release"},
 		"a deleted link":      {current(0, 1, 2), "leads to no release"},
 		"a deleted release":   {current(2, 1), "leads to no release"},
-		"a kept file":         {func(s *scene) { s.Keep = []string{agentFile} }, "delete its keep line"},
+		"a kept file":         {func(s *scene) { s.Keep = []string{AgentFile} }, "delete its keep line"},
 		"an existing site":    {func(s *scene) { s.App = site.Existing }, "its own virtual hosts"},
 	} {
 		s := newScene(site.WordPress, 2)
@@ -65,8 +67,8 @@ func TestUnshared(t *testing.T) {
 	}
 
 	for _, want := range []string{"[ ./index.php ./it's/ab]", "[ ./it's/ab]"} {
-		out, err := exec.Command("sh", "-euc", strings.ReplaceAll(x.Unshared().Script, "/var/www", www)).CombinedOutput()
-		got := fmt.Sprint(slices.Sorted(strings.SplitSeq(string(out), "\x00")))
+		out, err := exec.Command("sh", "-euc", strings.ReplaceAll(x.ListUnshared(time.Time{}), "/var/www", www)).CombinedOutput()
+		got := fmt.Sprint(slices.Sorted(strings.SplitSeq(regexp.MustCompile(`[\d.]+ `).ReplaceAllString(string(out), ""), "\x00")))
 		if got != want || err != nil {
 			t.Errorf("got %s and %v, want %s", got, err, want)
 		}
@@ -113,7 +115,7 @@ func TestNewServerIsLikeTheOthers(t *testing.T) {
 
 func TestBackupBlockNeedsItsFile(t *testing.T) {
 	s := newScene(site.Shop, 2)
-	s.Keep = []string{agentFile}
+	s.Keep = []string{AgentFile}
 
 	for _, s.BackupPolicy = range []site.BackupPolicy{{BackupCopy: "/mnt"}, {KeyFile: "key"}, {BackupLines: []string{"keep_full 2"}}} {
 		if _, err := Build(s.Site, s.facts); (err == nil) != (s.BackupCopy != "") {

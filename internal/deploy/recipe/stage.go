@@ -18,18 +18,20 @@ import (
 type staging struct {
 	app
 	number int
+	commit string // that the owner's folder is from, or empty
 	upload string // the folder in which the release is put together
 }
 
-func newStaging(a app, number int) staging {
-	return staging{a, number, a.ReleaseTree().Path + ".upload"}
+func newStaging(a app, number int, commit string) staging {
+	return staging{a, number, commit, a.ReleaseTree().Path + ".upload"}
 }
 
 // task returns the task that uploads a folder, and brings the release to all servers.
 func (s staging) task(folder string) plan.Task {
 	return plan.Task{
 		Title:  fmt.Sprint("upload release ", s.number),
-		Stdin:  upload(folder),
+		Stdin:  upload(Folder{folder, s.Exclude}),
+		Show:   true,
 		Script: vars{"upload": s.upload}.script("release-unpack.sh"),
 		Func:   s.run,
 		Manual: shell.Quote("drover", "files", "release", s.ReleaseTree().Name, "FOLDER", "--stage"),
@@ -37,7 +39,7 @@ func (s staging) task(folder string) plan.Task {
 }
 
 func (s staging) run(ctx context.Context, m plan.Remote) error {
-	steps := []plan.Func{change(s.seal() + s.linkSettings())}
+	steps := []plan.Func{change(s.seal() + s.linkSettings() + "echo " + quote(s.commit) + " >commit\n")}
 	for _, name := range s.Shared() {
 		steps = append(steps, func(ctx context.Context, m plan.Remote) error { return s.share(ctx, m, name) })
 	}
@@ -106,6 +108,13 @@ func (s staging) share(ctx context.Context, m plan.Remote, name string) error {
 		}
 	}
 
+	var save string
+	if facts.InRelease && facts.InShared {
+		saved := fmt.Sprintf("%s/%s-before-release-%d.tar", savedFolder, s.Name, s.number)
+		save = "install -d -m 700 " + savedFolder + "\n" + shell.Quote("tar", "-C", s.Code, "-rf", saved, "./"+name) + "\n"
+		m.Printf("The live copy of %s replaces an older shared one, which is in %s.\n", name, saved)
+	}
+
 	fill, err := s.fillShared(name, facts)
 	if err != nil {
 		return err
@@ -116,7 +125,7 @@ func (s staging) share(ctx context.Context, m plan.Remote, name string) error {
 		shell.Quote("mkdir", "-p", path.Dir(own)) + "\n" +
 		shell.Quote("ln", "-s", s.Code+"/"+name, own) + "\n"
 
-	return change(fill+link)(ctx, m)
+	return change(save+fill+link)(ctx, m)
 }
 
 // checkRevived refuses to share a path again if the shared tree has older code there.

@@ -47,6 +47,8 @@ func TestStaging(t *testing.T) {
 		"a first copy":    {writable: "a/b", own: "a/b/c", script: "test -L app/a/b; cat app/a/b/c", want: "own"},
 		"a shared copy":   {writable: "a", own: "a/b a/new/c", shared: "a/b", script: "cat app/a/b; find app/a/new -printf %y", want: "sharedd"},
 		"the live copy":   {writable: "a", own: "a/b", release: "a/b", script: "test -L app/a; cat app/a/b", want: "release"},
+		"both copies":     {writable: "a", own: "c", shared: "a/b", release: "a/b", script: "cat app/a/b; tar -xOf /var/backups/*/*", want: "releaseshared"},
+		"excluded":        {own: "a.sql b/c.sql b/d e/f g/e/f", script: "cat commit; find app -type f | sort | xargs", want: "abc\napp/b/d app/g/e/f\n"},
 		"a new folder":    {writable: "a/b", own: "c", script: "stat -Lc %F app/a/b", want: "directory\n"},
 		"a new log":       {writable: "a/b.log", own: "c", script: "stat -Lc %F app/a/b.log", want: "regular empty file\n"},
 		"a new .htaccess": {writable: ".htaccess", own: "c", script: "stat -Lc %F app/.htaccess", want: "regular empty file\n"},
@@ -58,6 +60,7 @@ func TestStaging(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			s := newScene(site.Folder, 2)
 			s.Writable = strings.Fields(row.writable)
+			s.Exclude = []string{"*.sql", "/e"}
 
 			own := t.TempDir()
 			machines := plantest.New(t, fakeOrigin)
@@ -65,7 +68,7 @@ func TestStaging(t *testing.T) {
 			fill(t, machines.Root+"/var/www/site/app", "shared", row.shared)
 			fill(t, machines.Root+"/var/www/releases/site/current/app", "release", row.release)
 
-			got := machines.Run(newStaging(newRecipe(s.Site, s.facts).Layout(), 2).task(own))
+			got := machines.Run(newStaging(newRecipe(s.Site, s.facts).Layout(), 2, "abc").task(own))
 			if got.Err == nil {
 				got = machines.Run(plan.Task{Check: true, Script: "cd staged\n" + row.script})
 			}
@@ -83,7 +86,7 @@ func TestStaging(t *testing.T) {
 func TestStagingChecksTheNumber(t *testing.T) {
 	s := newScene(site.Folder, 2)
 
-	got := plantest.New(t, "number=3\n"+fakeOrigin).Run(newStaging(newRecipe(s.Site, s.facts).Layout(), 2).task(t.TempDir()))
+	got := plantest.New(t, "number=3\n"+fakeOrigin).Run(newStaging(newRecipe(s.Site, s.facts).Layout(), 2, "abc").task(t.TempDir()))
 	if !strings.Contains(got.Text(), "has become release 3, and not release 2") {
 		t.Errorf("got %+v", got)
 	}

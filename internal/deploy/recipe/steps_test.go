@@ -16,7 +16,7 @@ type answers map[string]string
 // run runs a task with that Drover. It returns the commands without --json that the task has run, and then its error.
 // A command that has --json and no answer fails.
 func (a answers) run(t *testing.T, task plan.Task) string {
-	fakes := "mkdir -p /etc/drover; echo 'tree shop {' >" + agentFile + "\nsystemctl() { :; }\ntimeout() { false; }\n"
+	fakes := "mkdir -p /etc/drover; echo 'tree shop {' >" + AgentFile + "\nsystemctl() { :; }\ntimeout() { false; }\n"
 	fakes += "drover() {\ncase $* in\n"
 	for command, answer := range a {
 		fakes += quote(command) + "*--json) echo " + quote(answer) + " ;;\n"

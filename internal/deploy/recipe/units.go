@@ -38,7 +38,7 @@ func (r *recipe) repair() plan.Plan {
 			continue
 		}
 
-		tasks := []plan.Task{restoreFile(agentFile, "echo 'cluster { }' >"+agentFile), unit("start the agent", "drover-agent")}
+		tasks := []plan.Task{restoreFile(AgentFile, "echo 'cluster { }' >"+AgentFile), unit("start the agent", "drover-agent")}
 		if m.Has(site.Director) {
 			hooks := restoreFile(webhooksFile, "false")
 			hooks.Done += " || [ ! -e " + plan.State + "/files" + webhooksFile + " ]"

@@ -88,7 +88,7 @@ func (r *recipe) folders(m site.Machine) []plan.Task {
 	for _, t := range r.Trees()[len(own):] {
 		task := plan.Task{
 			Title:  "create " + t.Path,
-			Done:   fmt.Sprintf("[ -d %s ]\ngrep -qx ' *path %[1]s' %s", t.Path, agentFile),
+			Done:   fmt.Sprintf("[ -d %s ]\ngrep -qx ' *path %[1]s' %s", t.Path, AgentFile),
 			Guard:  vars{"folder": t.Path}.script("tree-guard.sh"),
 			Script: "install -d " + t.Path + "\n",
 		}

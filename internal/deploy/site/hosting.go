@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/drover-lvs/drover/internal/agent/filesync/replica"
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
 // Hosting has the lines that the main app and each Extra have in common.
@@ -18,6 +20,7 @@ type Hosting struct {
 
 	// Only a release reads these, so a change needs no apply.
 	Writable []string `json:"-"` // relative to the app's folder
+	Exclude  []string `json:"-"` // patterns, as file sync has them
 	Build    string   `json:"-"`
 	Migrate  string   `json:"-"`
 }
@@ -56,6 +59,10 @@ func hostingKeywords[T any](at func(*T) *Hosting) keyword.Table[T] {
 		list("writable", "PATH...", "files and folders of the app that stay shared from release to release. "+
 			"WordPress always has wp-config.php, .htaccess and wp-content/uploads", parseRelative, func(t *T) *[]string {
 			return &at(t).Writable
+		}),
+		list("exclude", "PATTERN...", "files and folders that no upload has, such as node_modules or *.sql. "+
+			"A pattern with a / counts from the top of your folder", parsePattern, func(t *T) *[]string {
+			return &at(t).Exclude
 		}),
 		freeText(value("build", `"COMMAND"`, "runs in each new release before it goes to the other servers, as www-data. Only this command may write there, "+
 			"as for a framework's caches", parseCommand, func(t *T) *string { return &at(t).Build })),
@@ -103,4 +110,13 @@ func parseRelative(text string) (string, error) {
 		return "", fmt.Errorf("expected a path inside the app's folder, such as storage/uploads, not %q", text)
 	}
 	return ParsePath(clean)
+}
+
+func parsePattern(text string) (string, error) {
+	if doubt := glob.Doubt(text); doubt != "" {
+		return "", fmt.Errorf("%q: %s", text, doubt)
+	}
+
+	pattern, err := replica.ParsePattern(text)
+	return string(pattern), err
 }

@@ -41,6 +41,7 @@ install php-intl g++
 php error_reporting "E_ALL & ~E_NOTICE"
 php memory_limit 1G
 writable ./cache/ "my files"
+exclude *.sql a/b/
 build make
 migrate "php 'a b' # $HOME"
 cron tidy "*/5  0-23/2 1,31 JAN mon-fri" "date +%s"
@@ -73,7 +74,7 @@ func TestOwnersLines(t *testing.T) {
 	want.Machines = got.Machines
 	want.VIP6 = netip.MustParseAddr("2001:db8::100")
 	want.Domain = "example.org"
-	want.Hosting = Hosting{[]string{"www.example.org"}, []Job{{"tidy", "*/5 0-23/2 1,31 jan mon-fri", "date +%s"}}, []string{"cache", "my files"}, "make", "php 'a b' # $HOME"}
+	want.Hosting = Hosting{[]string{"www.example.org"}, []Job{{"tidy", "*/5 0-23/2 1,31 jan mon-fri", "date +%s"}}, []string{"cache", "my files"}, []string{"*.sql", "/a/b"}, "make", "php 'a b' # $HOME"}
 	want.Install = []string{"php-intl", "g++"}
 	want.PHP = map[string]string{"error_reporting": "E_ALL & ~E_NOTICE", "memory_limit": "1G"}
 	want.Mail = &Mail{Host: "smtp.example.org", Port: 587, From: "a@example.org", User: "a", TLS: true, PasswordFile: "/mail"}
@@ -98,6 +99,7 @@ func TestOwnersMistakes(t *testing.T) {
 		{"limit 1G", "limit 1G;", "; at its end"},
 		{"ssh://b@host:22/srv", "/srv/backups/site", "another disk"},
 		{"./cache/", "../cache", "inside the app's folder"},
+		{"*.sql", "**/*.sql", "** matches one folder"},
 		{"*/5 ", "60", "the minute"},
 		{"*/5 ", "*/0", "the minute"},
 		{"*/5 ", "*/90", "the minute"},

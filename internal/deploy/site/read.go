@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -20,13 +21,13 @@ var withPaths = []string{"folder", "package", "password_file", "key_file", "aler
 
 // Read parses a site's file. Relative paths in it start at its folder. The error has a line for each mistake.
 func Read(file string) (Site, error) {
-	var conditions conditionWatcher
-	statements, findings, err := syntax.Read(file, syntax.Options{MaxStatements: maxStatements, Watch: &conditions})
+	var watcher fileWatcher
+	statements, findings, err := syntax.Read(file, syntax.Options{MaxStatements: maxStatements, Watch: &watcher})
 	if err != nil {
 		return Site{}, err
 	}
 
-	s := Site{Conditional: conditions.places}
+	s := Site{Conditional: watcher.places}
 	var mistakes []error
 	for _, f := range syntax.Shown(append(findings, keywords.Read(&s, statements)...)) {
 		// A line that may be misread must not set up machines. A path may have a curly apostrophe or a long dash.
@@ -42,12 +43,15 @@ func Read(file string) (Site, error) {
 		return Site{}, errors.Join(mistakes...)
 	}
 
-	folder, err := filepath.Abs(filepath.Dir(file))
+	absolute, err := filepath.Abs(file)
 	if err != nil {
 		return Site{}, err
 	}
 
-	s.Complete(folder)
+	hostname, _ := os.Hostname() // the path alone also tells most files apart
+	s.File = File{Place: hostname + ":" + absolute, Modified: watcher.modified, Text: plainText(statements, "")}
+
+	s.Complete(filepath.Dir(absolute))
 	if err := s.Validate(); err != nil {
 		return Site{}, fmt.Errorf("%s: %w", file, err)
 	}

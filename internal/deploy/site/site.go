@@ -98,6 +98,7 @@ type Site struct {
 
 	// Conditional has FILE:LINE of each line that begins with @ID.
 	Conditional []string `json:"-"`
+	File        File     `json:"-"` // zero unless Read has made the Site
 }
 
 // A Machine is one "machine" line.

@@ -21,7 +21,7 @@ machine 192.0.2.11 name rs1 roles director,web,database ssh admin@rs1.example
 machine 192.0.2.12
 `
 
-var addresses = cmpopts.EquateComparable(netip.Addr{}, netip.Prefix{})
+var addresses = cmp.Options{cmpopts.EquateComparable(netip.Addr{}, netip.Prefix{}), cmpopts.IgnoreTypes(File{})}
 
 func read(t *testing.T, text string) (Site, error) {
 	t.Chdir(t.TempDir())

@@ -14,6 +14,9 @@ type Finding struct {
 	Check   string `json:"check"` // system, untested, kernel, segment, vip, ports, disk, clock, ...
 	Text    string `json:"text"`
 	Stops   bool   `json:"stops"` // deploy does not start
+
+	Warns bool     `json:"warns,omitempty"` // the run ends a protection, or drops a change
+	Files []string `json:"files,omitempty"` // the files that Text is about
 }
 
 func (f Finding) String() string {
@@ -41,11 +44,11 @@ type checker struct {
 }
 
 func (c *checker) stop(check, format string, args ...any) {
-	c.found = append(c.found, Finding{c.Name, check, fmt.Sprintf(format, args...), true})
+	c.found = append(c.found, Finding{Machine: c.Name, Check: check, Text: fmt.Sprintf(format, args...), Stops: true})
 }
 
 func (c *checker) note(check, format string, args ...any) {
-	c.found = append(c.found, Finding{c.Name, check, fmt.Sprintf(format, args...), false})
+	c.found = append(c.found, Finding{Machine: c.Name, Check: check, Text: fmt.Sprintf(format, args...)})
 }
 
 // Check returns what stands in the way of the site, and what the user should know. The machines must have names.

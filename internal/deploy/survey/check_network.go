@@ -94,16 +94,20 @@ func checkVIPs(s site.Site, all Machines) (found []Finding) {
 		}
 	}
 
+	stop := func(format string, args ...any) {
+		found = append(found, Finding{Check: "vip", Text: fmt.Sprintf(format, args...), Stops: true})
+	}
+
 	prefix := all[s.With(site.Director)[0].Name].Prefix
 	for _, vip := range s.VIPs() {
 		if prefix.Contains(s.VIP) && !IsHost(prefix, vip) {
-			found = append(found, Finding{"", "vip", fmt.Sprintf("The VIP %s is no host's address in %s.", vip, prefix.Masked()), true})
+			stop("The VIP %s is no host's address in %s.", vip, prefix.Masked())
 			continue
 		}
 
 		for _, m := range s.Machines {
 			if mac := all[m.Name].Neighbors[vip]; mac != "" && !slices.Contains(ours, mac) {
-				found = append(found, Finding{"", "vip", fmt.Sprintf("The VIP %s is in use: %s answers for it. Choose an unused address.", vip, mac), true})
+				stop("The VIP %s is in use: %s answers for it. Choose an unused address.", vip, mac)
 				break
 			}
 		}

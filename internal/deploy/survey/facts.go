@@ -49,6 +49,8 @@ type Facts struct {
 	DocumentRoots []string
 	// Origin is the server that the first origin line in drover.conf names, or empty.
 	Origin string
+	// Recipient is the public key to which drover.conf encrypts the backups, or empty.
+	Recipient string
 	// BackupKeys are the public keys with which the machine logs in to the backups' store, in the form of HostKey.
 	BackupKeys []string
 	FilesKey   string   // the same for file sync
@@ -61,6 +63,10 @@ type Facts struct {
 	// has changed the machine.
 	Applied *site.Site
 	Begun   bool
+	// AppliedAt is when that run has ended, by the machine's clock.
+	AppliedAt time.Time
+	// AppliedFile is the site's file of that run, or nil. Drover 0.4.0 has stored none.
+	AppliedFile *site.AppliedFile
 	// Pending is the site of a run that has not ended, with the machines that it was about to remove; or nil.
 	Pending *site.Site
 }
@@ -71,6 +77,13 @@ type Releases struct {
 	Origin  string // as the agent knows it; empty if that does not answer
 	Current int    // 0 if the link is missing
 	Kept    []int  // in ascending order
+	Sources map[int]Source
+}
+
+// A Source says where a release is from.
+type Source struct {
+	Uploaded time.Time
+	Commit   string // empty if the folder was not in git
 }
 
 // An Address is an IP address on an interface.

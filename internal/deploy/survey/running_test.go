@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -27,10 +28,15 @@ synchronized no
 container
 damaged drover.service: FAILED
 origin rs1
+recipient age1a
+appliedat 180
 fileskey ssh-ed25519 AAAA
-file site.pem
+has site.pem
 profile module headers
 releases blog 010 10 9 lost+found
+source 9 60
+source 10 120 abc+changes
+source lost+found
 trees {"trees": [{"origin": "rs2"}]}
 releases wiki 0
 trees
@@ -44,7 +50,11 @@ trees
 	want := Facts{
 		Interface: "eth0", Packages: map[string]string{}, Addresses6: got.Addresses6, Zone: "+0100 +0200", Unsynchronized: true, Container: true,
 		Drover: Drover{Damaged: true}, Origin: "rs1", FilesKey: "ssh-ed25519 AAAA", Files: []string{"site.pem"}, Profile: []string{"module headers"},
-		Releases: []Releases{{"blog", "rs2", 10, []int{9, 10}}, {App: "wiki"}},
+		Recipient: "age1a", AppliedAt: time.Unix(180, 0),
+		Releases: []Releases{
+			{"blog", "rs2", 10, []int{9, 10}, map[int]Source{9: {time.Unix(60, 0), ""}, 10: {time.Unix(120, 0), "abc+changes"}}},
+			{App: "wiki", Sources: map[int]Source{}},
+		},
 	}
 
 	diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Prefix{}, netip.Addr{}))

@@ -138,6 +138,12 @@ func parse(text string) (Facts, error) {
 			f.Applied, err = site.ParseRecord(value)
 		case "pending":
 			f.Pending, err = site.ParseRecord(value)
+		case "file":
+			f.AppliedFile, err = site.ParseAppliedFile(value)
+		case "appliedat":
+			f.AppliedAt = unixTime(value)
+		case "recipient":
+			f.Recipient = words[0]
 		case "installed":
 			err = json.Unmarshal([]byte(value), &f.Drover.Installed)
 		case "dbserver", "read_only", "needs_password", "database":
@@ -184,11 +190,11 @@ func (f *Facts) addWeb(key, value string, words []string) {
 	case "fileskey":
 		f.FilesKey = value
 
-	case "file":
+	case "has":
 		f.Files = append(f.Files, value)
 
 	case "releases":
-		r := Releases{App: words[0]}
+		r := Releases{App: words[0], Sources: map[int]Source{}}
 		r.Current, _ = strconv.Atoi(words[1])
 
 		for _, word := range words[2:] {
@@ -199,6 +205,11 @@ func (f *Facts) addWeb(key, value string, words []string) {
 
 		slices.Sort(r.Kept)
 		f.Releases = append(f.Releases, r)
+
+	case "source": // follows the line with the releases
+		if n, err := strconv.Atoi(words[0]); err == nil && len(f.Releases) > 0 {
+			f.Releases[len(f.Releases)-1].Sources[n] = Source{unixTime(words[1]), words[2]}
+		}
 
 	case "trees": // follows the line with the releases, and is empty if the agent does not answer
 		var s wire.FilesStatus
@@ -233,6 +244,16 @@ func (d *Database) add(key, value string) {
 	case !slices.Contains(systemDatabases, value):
 		d.Databases = append(d.Databases, value)
 	}
+}
+
+// unixTime returns the zero Time unless the text is a number of seconds.
+func unixTime(text string) time.Time {
+	seconds, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		return time.Time{}
+	}
+
+	return time.Unix(seconds, 0)
 }
 
 func appendNew[T comparable](list []T, item T) []T {

@@ -36,17 +36,22 @@ command -v drover | each command
 sed -n 's/^[[:space:]]*origin[[:space:]]/origin /p' /etc/drover/drover.conf | head -n 1
 [ -d "$state" ] && echo begun
 grep -qs '^# serve ' "$state"/undo/*[0-9] && echo releasing
-for record in applied pending installed; do
+[ -f "$state/applied.json" ] && echo "appliedat $(date -r "$state/applied.json" +%s)"
+sed -n 's/^[[:space:]]*recipient[[:space:]]/recipient /p' /etc/drover/drover.conf | head -n 1
+for record in applied pending installed file; do
   [ -f "$state/$record.json" ] && printf '%s\n' "$record $(tr -d '\n' <"$state/$record.json")"
 done
 ssh-keygen -y -P '' -f /var/lib/drover-agent/files/id_ed25519 | cut -d ' ' -f 1,2 | each fileskey
 for file in /etc/drover/site.pem /etc/drover/site.key /etc/drover/proxy.key /etc/drover/backup.age /etc/php/*/mods-available/drover.ini; do
-  [ -e "$file" ] && echo "file ${file##*/}"
+  [ -e "$file" ] && echo "has ${file##*/}"
 done
 for tree in /var/www/releases/*/; do
   [ -d "$tree" ] || continue
   name=$(basename "$tree") current=$(readlink "$tree/current")
   echo "releases $name 0${current##*/} $(find "$tree/releases/" -mindepth 1 -maxdepth 1 -printf '%f ')"
+  for release in "$tree"releases/*; do
+    echo "source ${release##*/} $(stat -c %Y "$release/public") $(head -n 1 "$release/commit")"
+  done
   printf 'trees %s\n' "$(timeout 10 drover files status "$name-releases" --json | tr -d '\n')"
 done
 

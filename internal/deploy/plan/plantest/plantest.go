@@ -44,7 +44,7 @@ func (r Result) Text() string {
 func (m *Machines) Run(task plan.Task) (r Result) {
 	engine := &plan.Engine{Shells: map[string]plan.Shell{}, State: plan.State, Locks: m.Root}
 	for _, name := range []string{"rs1", "rs2", "rs3", "rs4"} {
-		engine.Shells[name] = machine{m, name}
+		engine.Shells[name] = m.Shell(name)
 	}
 
 	engine.Report = func(e plan.Event) {
@@ -61,6 +61,9 @@ func (m *Machines) Run(task plan.Task) (r Result) {
 	r.Err = engine.Run(m.t.Context(), plan.Plan{{Tasks: []plan.Task{task}}})
 	return r
 }
+
+// Shell returns the shell of one machine.
+func (m *Machines) Shell(name string) plan.Shell { return machine{m, name} }
 
 type machine struct {
 	*Machines
