@@ -29,6 +29,7 @@ type Options struct {
 	Report   func(plan.Event)
 
 	releases bool // the run can take over from a killed release
+	switches bool // it is a release or a rollback, so one machine may be absent
 }
 
 // A Run is one command that changes a site. A function named Prepare... returns it, even with an
@@ -46,6 +47,8 @@ type Run struct {
 	began             time.Time
 	before            site.Site // the newest record
 	contacts, leaving []*contact
+	absent            *contact // a machine that the run goes on without, or nil
+	switching         survey.Switch
 	work, pages, last plan.Plan // a failure in the last undoes nothing
 	applies           bool      // it makes the machines what the file says, and records that
 	storesFile        bool      // it records only the file
@@ -67,6 +70,11 @@ func Prepare(ctx context.Context, d *host.Dialer, s site.Site, o Options) (r *Ru
 	}
 
 	if err := r.survey(ctx, d, o); err != nil {
+		return r, err
+	}
+
+	r.Facts, err = probe(ctx, r.Site, r.contacts)
+	if err != nil {
 		return r, err
 	}
 
@@ -123,13 +131,19 @@ func (r *Run) inspect(ctx context.Context, o Options) (err error) {
 	return nil
 }
 
-func (r *Run) survey(ctx context.Context, d *host.Dialer, o Options) (err error) {
+func (r *Run) survey(ctx context.Context, d *host.Dialer, o Options) error {
 	r.began = time.Now()
 
-	r.contacts, err = dial(ctx, d, r.Site.Machines)
-	if errors.Is(err, host.ErrConnection) {
+	all, err := dial(ctx, d, r.Site.Machines)
+	r.contacts = slices.DeleteFunc(slices.Clone(all), func(c *contact) bool { return c.err != nil })
+	missesOne := len(r.contacts) > 0 && len(r.contacts) == len(all)-1 && ctx.Err() == nil
+
+	switch {
+	case errors.Is(err, host.ErrConnection) && o.switches && missesOne:
+		r.absent = all[slices.IndexFunc(all, func(c *contact) bool { return c.err != nil })]
+	case errors.Is(err, host.ErrConnection):
 		return fmt.Errorf("%w\nIf a machine is gone for good, delete its line", err)
-	} else if err != nil {
+	case err != nil:
 		return err
 	}
 
@@ -144,16 +158,12 @@ func (r *Run) survey(ctx context.Context, d *host.Dialer, o Options) (err error)
 	}
 
 	r.before = latest(r.contacts)
-	r.Site.Machines = name(r.contacts)
+	r.Site.Machines = name(all)
 	r.before = findMoved(r.Site, r.before, r.contacts)
 	placeBackups(&r.Site, r.before)
 
-	if err := r.Site.Validate(); err != nil {
-		return err
-	}
-
-	r.Facts, err = probe(ctx, r.Site, r.contacts)
-	return err
+	r.Facts = factsOf(r.contacts)
+	return r.Site.Validate()
 }
 
 // lock locks the machines in the order of their addresses. If two runs start together, one run therefore gets all the

@@ -21,6 +21,12 @@ func (r *Run) Drifts() bool {
 // Apply carries out the plan, and then the proof. If nothing is needed, it changes nothing on the
 // machines. The error may be a *plan.UndoError.
 func (r *Run) Apply(ctx context.Context) (err error) {
+	if r.applies || len(r.work) > 0 {
+		if err := r.dropStaleJournals(ctx); err != nil {
+			return err
+		}
+	}
+
 	switch {
 	case !r.applies:
 		err = r.operate(ctx)

@@ -18,7 +18,7 @@ import (
 var logs = map[string]string{
 	"errors":   "files /var/log/apache2/error.log /var/log/nginx/error.log /var/log/php*-fpm.log\njournal -u drover-proxy",
 	"access":   "files /var/log/apache2/*access.log /var/log/nginx/access.log /var/log/drover-proxy/access.log",
-	"drover":   "journal -u drover -u drover-agent -u drover-console -u " + recipe.CopyUnit,
+	"drover":   "journal -u drover -u drover-agent -u drover-console -u " + recipe.CopyUnit + " -u " + recipe.CatchUpUnit,
 	"database": "journal -u mariadb -u mysql",
 	"cron":     "journal -t drover-cron",
 	"mail":     "journal -t msmtp -t msmtpd",

@@ -22,11 +22,14 @@ func open(ctx context.Context, d *host.Dialer, s site.Site, o Options) (*Run, er
 		return r, err
 	}
 
+	unfinished := unfinishedSwitch(r.Site, r.contacts)
 	for _, c := range r.contacts {
 		switch {
 		case c.facts.Pending != nil:
 			return r, errors.New("the last apply has not ended: run drover deploy apply first")
-		case c.facts.Releasing && !o.releases:
+		case unfinished != nil && !o.switches:
+			return r, errors.New("the last " + switchAdvice(unfinished))
+		case unfinished == nil && c.facts.Releasing && !o.releases && !isBehind(c, r.contacts): // of Drover 0.4.0
 			return r, errors.New("the last release has not ended: repeat it, or go back with drover deploy apply")
 		case c.facts.Applied == nil || !sameSite(*c.facts.Applied, r.Site):
 			return r, r.notApplied(c.Name)

@@ -36,6 +36,7 @@ func PrepareRelease(ctx context.Context, d *host.Dialer, s site.Site, want Relea
 	}
 
 	o.releases = want.Folder != ""
+	o.switches = true
 
 	r, err := open(ctx, d, s, o)
 	if err != nil {
@@ -48,27 +49,25 @@ func PrepareRelease(ctx context.Context, d *host.Dialer, s site.Site, want Relea
 		return r, err
 	}
 
-	to, err := x.Previous()
-	r.Closing = []string{"Only the code went back. The database and the writable files are unchanged."}
-	if want.Folder != "" {
-		if x.Current() == 1 && keyErr != nil { // the first release writes drover.conf
-			return r, keyErr
-		}
-
-		to, err = r.stage(ctx, x, want, o)
+	if want.Folder != "" && x.Current() == 1 && keyErr != nil { // the first release writes drover.conf
+		return r, keyErr
 	}
 
-	if err != nil {
+	if r.switching, err = r.chooseSwitch(x, want); err != nil {
 		return r, err
 	}
 
-	var throughVIP plan.Plan
-	if want.Site == "" {
-		throughVIP = proof.ThroughVIP(r.Site)
+	r.work = x.Begin(r.switching)
+	r.Closing = []string{"Only the code went back. The database and the writable files are unchanged."}
+	if want.Folder != "" {
+		if err := r.stage(ctx, x, want, o); err != nil {
+			return r, err
+		}
 	}
 
-	r.work = slices.Concat(r.work, x.Switch(to, throughVIP), x.FreeCache())
-	r.Summary = fmt.Sprintf("Release %d is live", to)
+	r.work = slices.Concat(r.work, x.Switch(r.switching.To, r.throughVIP(want)), x.FreeCache())
+	r.Summary = fmt.Sprintf("Release %d is live", r.switching.To)
+	r.noteAbsence()
 
 	report := o.Report
 	o.Report = func(e plan.Event) {
@@ -77,6 +76,54 @@ func PrepareRelease(ctx context.Context, d *host.Dialer, s site.Site, want Relea
 	}
 
 	return r, r.inspect(ctx, o)
+}
+
+// chooseSwitch returns the releases between which the run switches. A rollback finishes an interrupted rollback, and takes
+// an interrupted release back.
+func (r *Run) chooseSwitch(x *recipe.Releaser, want Release) (survey.Switch, error) {
+	if want.Folder != "" {
+		return survey.Switch{Site: want.Site, From: x.Current(), To: x.Next()}, nil
+	}
+
+	last := unfinishedSwitch(r.Site, r.contacts)
+	if last != nil && last.Site == want.Site && (last.From == x.Current() || last.To == x.Current()) {
+		return survey.Switch{Site: want.Site, From: max(last.From, last.To), To: min(last.From, last.To)}, nil
+	}
+
+	to, err := x.Previous()
+	return survey.Switch{Site: want.Site, From: x.Current(), To: to}, err
+}
+
+// throughVIP returns the proof that the main app answers through the directors.
+func (r *Run) throughVIP(want Release) plan.Plan {
+	if want.Site != "" {
+		return nil
+	}
+
+	present := r.Site
+	present.Machines = slices.DeleteFunc(slices.Clone(r.Site.Machines), func(m site.Machine) bool {
+		return r.absent != nil && m.Name == r.absent.Name
+	})
+
+	return proof.ThroughVIP(present)
+}
+
+// noteAbsence says what becomes of the machine that the run goes on without.
+func (r *Run) noteAbsence() {
+	c := r.absent
+	if c == nil {
+		return
+	}
+
+	r.Findings = append(r.Findings, survey.Finding{
+		Machine: c.Name,
+		Check:   "absent",
+		Text:    fmt.Sprintf("it does not answer, so the run goes on without it (%v).", c.err),
+	})
+
+	if c.Has(site.Web) {
+		r.Closing = append(r.Closing, c.Name+" gets no visitors and runs no job until it has caught up by itself.")
+	}
 }
 
 // checkPrivate refuses to upload a folder that has one of the site's secret files.
@@ -99,8 +146,8 @@ func checkPrivate(s site.Site, folder string) error {
 	return nil
 }
 
-// stage compares the owner's folder with the site, and plans to bring it to all servers. It returns the release's number.
-func (r *Run) stage(ctx context.Context, x *recipe.Releaser, want Release, o Options) (int, error) {
+// stage compares the owner's folder with the site, and plans to bring it to all servers.
+func (r *Run) stage(ctx context.Context, x *recipe.Releaser, want Release, o Options) error {
 	r.checkAge(o.Revert)
 	r.storesFile = true
 
@@ -116,34 +163,29 @@ func (r *Run) stage(ctx context.Context, x *recipe.Releaser, want Release, o Opt
 
 	differences, err := compareFiles(ctx, origin.host, x, folder)
 	if err != nil {
-		return 0, &plan.TaskError{Machine: origin.Name, Title: "compare the site's files with " + want.Folder, Err: err}
+		return &plan.TaskError{Machine: origin.Name, Title: "compare the site's files with " + want.Folder, Err: err}
 	}
 
 	exposed, err := findExposed(folder, x.Kind())
 	if err != nil {
-		return 0, err
+		return err
 	}
 
 	r.Findings = slices.Concat(r.Findings, differences.findings(want.DropFiles), exposed)
 	if r.stopped() {
-		return 0, ErrStopped
+		return ErrStopped
 	}
 
-	work, number := x.Stage(want.Folder, commitOf(ctx, want.Folder))
+	work, err := x.Stage(want.Folder, commitOf(ctx, want.Folder))
+	if err != nil {
+		return err
+	}
+
 	r.work = append(r.work, work...)
 	if !want.DropFiles {
 		r.work = append(r.work, x.CheckUnchanged(compared))
 	}
 
 	r.Closing = []string{"To go back: " + rollbackCommand(want.Site)}
-	return number, nil
-}
-
-// rollbackCommand returns the command that rolls back a site block's app, or the main app for an empty name.
-func rollbackCommand(block string) string {
-	if block == "" {
-		return "drover deploy rollback"
-	}
-
-	return "drover deploy rollback --site " + block
+	return nil
 }

@@ -63,7 +63,10 @@ type JobStatus struct {
 	Status  int       `json:"status"`
 }
 
-const notApplied = "The site's file has changes that are not applied."
+const (
+	notApplied    = "The site's file has changes that are not applied."
+	unfinishedRun = "A run of deploy has not ended. If none is working, run drover deploy apply."
+)
 
 const statusScript = `set +e
 cat ` + recipe.JobResults + `/* | sed 's/^/job /'
@@ -82,11 +85,13 @@ func (v *Session) Status(ctx context.Context) Status {
 
 	answers := make([]string, len(v.contacts))
 	facts := factsOf(v.contacts)
+	unfinished := unfinishedSwitch(v.Site, v.contacts)
+
 	_ = plan.Each(v.contacts, func(i int, c *contact) error {
 		script := statusScript
 		if applied := c.facts.Applied; applied != nil {
 			m, _ := applied.At(c.Address) // with the roles that it has, and not the roles in the file
-			script += "(\n" + recipe.ProblemsScript(*applied, facts, m) + ") 2>&1 | sed 's/^/problem /'"
+			script += "(\n" + recipe.ProblemsScript(*applied, facts, m, unfinished != nil) + ") 2>&1 | sed 's/^/problem /'"
 		}
 
 		if c.err == nil {
@@ -99,6 +104,11 @@ func (v *Session) Status(ctx context.Context) Status {
 	placeBackups(&v.Site, latest(v.contacts))
 	for i, c := range v.contacts {
 		s.add(v.Site, c, answers[i])
+	}
+
+	if unfinished != nil { // apply would not work while a machine is off
+		s.Problems = slices.DeleteFunc(s.Problems, func(text string) bool { return text == unfinishedRun })
+		s.Problems = slices.Insert(s.Problems, 0, "The last "+switchAdvice(unfinished))
 	}
 
 	for _, job := range s.Jobs {
@@ -136,7 +146,6 @@ func (s *Status) problem(format string, args ...any) {
 }
 
 func (s *Status) add(want site.Site, c *contact, answer string) {
-	const unfinished = "A run of deploy has not ended. If none is working, run drover deploy apply."
 	m := MachineStatus{Name: c.Name, Address: c.Address, Answers: c.err == nil, Version: c.facts.Drover.Version}
 	f := c.facts
 	defer func() { s.Machines = append(s.Machines, m) }()
@@ -149,7 +158,7 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 		s.problem("%s is not in the site: run drover deploy apply.", c.Name)
 		return
 	case f.Pending != nil:
-		s.problem(unfinished)
+		s.problem(unfinishedRun)
 	case !sameSite(*f.Applied, want):
 		addOnce(&s.Notices, notApplied)
 	}
@@ -174,7 +183,7 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 		case "problem":
 			s.problem("%s: %s", c.Name, value)
 		case "run":
-			s.problem(unfinished)
+			s.problem(unfinishedRun)
 		case "backups":
 			newest = newestBackup(value)
 		case "director":

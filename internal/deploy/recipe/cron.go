@@ -36,7 +36,7 @@ func (r *recipe) jobsScript() string {
 	}
 
 	text.WriteString("    *) exit 1 ;;\n    esac\n}\n\n")
-	return text.String() + vars{"results": JobResults}.script("cron.sh")
+	return text.String() + vars{"results": JobResults, "catch_up": catchUpScript}.script("cron.sh")
 }
 
 // cron installs the jobs on every web server. The one that gets a job's lock runs it. The commands

@@ -139,8 +139,12 @@ func (s *scene) released() {
 func (s *scene) releasePlan(t *testing.T) plan.Plan {
 	x, err := NewReleaser(s.Site, s.facts, "")
 	must.NoError(t, err)
-	p, next := x.Stage("code", "")
-	return slices.Concat(p, x.Switch(next, nil), x.FreeCache())
+
+	begin := x.Begin(survey.Switch{From: x.Current(), To: x.Next()})
+	stage, err := x.Stage("code", "")
+	must.NoError(t, err)
+
+	return slices.Concat(begin, stage, x.Switch(x.Next(), nil), x.FreeCache())
 }
 
 // TestOutlines holds the order of each plan, on which "no request fails" rests. The tests in test/lamp run such plans.
@@ -180,6 +184,15 @@ func TestOutlines(t *testing.T) {
 			return outline(t, s.releasePlan(t), host, "drover.conf")
 		}},
 		"later-release": {site.Drover, "", func(t *testing.T, s *scene) string { s.released(); return outline(t, s.releasePlan(t), "proxy.conf") }},
+		"absent-origin": {site.Nginx, "", func(t *testing.T, s *scene) string {
+			s.released()
+			s.edit("rs1", func(f *survey.Facts) { f.Absent = map[string]string{"rs1": "OLD"} })
+			delete(s.facts, "rs2")
+
+			x, err := NewReleaser(s.Site, s.facts, "")
+			must.NoError(t, err)
+			return outline(t, slices.Concat(x.Begin(survey.Switch{From: 5, To: 4}), x.Switch(4, nil), x.FreeCache()), host)
+		}},
 		"upkeep": {site.Apache, "", func(t *testing.T, s *scene) string {
 			remove, remains := Remove(s.Site, s.facts, s.Machines)
 			return outline(t, slices.Concat(Reboot(s.Site, s.facts, s.Machines[:1]), Rotate(s.Site, s.facts, false), TestAlerts(s.Site), remove)) + strings.Join(remains, "\n") + "\n"

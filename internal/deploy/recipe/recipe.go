@@ -37,6 +37,7 @@ func Build(s site.Site, facts survey.Machines) (plan.Plan, error) {
 		r.files(),
 		r.mail(),
 		r.proxies(),
+		r.catchUp(),
 		r.prepareDirectors(),
 		r.certificates(),
 		r.changeWebServers(),

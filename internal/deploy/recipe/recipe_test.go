@@ -195,7 +195,8 @@ func TestEveryVariant(t *testing.T) {
 
 	for text := range configs {
 		path := filepath.Join(t.TempDir(), "keepalived.conf")
-		must.NoError(t, os.WriteFile(path, []byte(strings.Replace(text, "api_user drover-console", "api_user nobody", 1)), 0o644))
+		here := strings.NewReplacer("api_user drover-console", "api_user nobody", "include /etc/drover/", "include ")
+		must.NoError(t, os.WriteFile(path, []byte(here.Replace(text)), 0o644))
 
 		_, findings, err := parts.Load(path, config.Options{})
 		findings = slices.DeleteFunc(findings, func(f syntax.Finding) bool { return f.Severity == syntax.Note })

@@ -3,6 +3,7 @@ package recipe
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -70,9 +71,12 @@ type Releaser struct {
 	r      *recipe
 	app    *app
 	origin site.Machine
+	absent site.Machine   // the zero Machine if all are there
+	web    []site.Machine // without the absent one
 }
 
-// NewReleaser returns the Releaser of a site block's app, or of the main app for an empty name.
+// NewReleaser returns the Releaser of a site block's app, or of the main app for an empty name. One machine may have no
+// facts: it is absent, and catches up when it returns.
 func NewReleaser(s site.Site, facts survey.Machines, name string) (*Releaser, error) {
 	r := newRecipe(s, facts)
 	a, err := r.findApp(name)
@@ -83,9 +87,24 @@ func NewReleaser(s site.Site, facts survey.Machines, name string) (*Releaser, er
 		return nil, errors.New("app existing has its own virtual hosts, so deploy can't switch them:\nsee docs/guide/files.md#releases")
 	}
 
+	x := &Releaser{r: r, app: a, web: only(r.Web, r.isPresent)}
+	x.absent = prefer(only(r.Machines, func(m site.Machine) bool { return !r.isPresent(m) }))
+	r.FileServers = only(r.FileServers, r.isPresent)
+
+	// If the absent machine is an origin, a server with the current release takes over.
+	r.origin = prefer(x.web, func(m site.Machine) bool {
+		return slices.ContainsFunc(facts[m.Name].Releases, func(found survey.Releases) bool {
+			return found.App == a.Name && found.Current == a.releases.Current
+		})
+	})
+
 	named := func(name string) func(site.Machine) bool { return func(m site.Machine) bool { return m.Name == name } }
-	origin := prefer(r.FileServers, named(a.releases.Origin), named(r.FirstOrigin()))
-	return &Releaser{r, a, origin}, cmp.Or(r.checkApps(), r.checkOwnsVirtualHost("a release"))
+	x.origin = prefer(r.FileServers, named(a.releases.Origin), named(r.FirstOrigin()))
+	if x.absent.Name != "" && a.releases.Origin == x.absent.Name {
+		x.origin = r.origin
+	}
+
+	return x, cmp.Or(r.checkApps(), r.checkOwnsVirtualHost("a release"), x.checkAbsence())
 }
 
 // Current returns the number of the release that is live. It is 1 for the code in the shared tree.
@@ -152,24 +171,45 @@ func (x *Releaser) CheckUnchanged(since time.Time) plan.Phase {
 	})}
 }
 
-// Stage returns the plan that brings a folder to all servers and runs the migration, and the new release's number.
-func (x *Releaser) Stage(folder, commit string) (plan.Plan, int) {
+// Next returns the number that a new release gets.
+func (x *Releaser) Next() int { return slices.Max(append([]int{1}, x.app.releases.Kept...)) + 1 }
+
+// Begin returns the plan that comes before a release or a rollback. It notes the switch on the servers, for the run after
+// an interrupted one.
+func (x *Releaser) Begin(s survey.Switch) plan.Plan {
+	record, _ := json.Marshal(s) // these types can't fail
+	note := plan.Task{
+		Title:  fmt.Sprintf("note the switch from release %d to %d", s.From, s.To),
+		Done:   "false",
+		Script: fmt.Sprintf("install -d -m 700 %s/undo\necho %s >%[1]s/undo/switch.json\n", plan.State, quote(string(record))),
+	}
+
+	begin := plan.Plan{x.r.awaitCatchUp(), {Title: "Note the switch", Tasks: each(x.web, note)}}
+	return compact(x.convert(), begin, x.fence(s.To))
+}
+
+// Stage returns the plan that brings a folder to all servers as the next release, and runs the migration.
+func (x *Releaser) Stage(folder, commit string) (plan.Plan, error) {
 	r := x.r
 	a := x.app
-	next := slices.Max(append([]int{1}, a.releases.Kept...)) + 1
-	stage := newStaging(*a, next, commit).task(folder)
+	next := x.Next()
+	stage := newStaging(*a, next, commit, x.absent).task(folder)
 
-	phases := append(x.convert(),
+	phases := plan.Plan{
 		// Staging removes the release that a killed run may have left the servers with.
 		x.serve("Finish an interrupted release", fmt.Sprint("return to release ", x.Current()), false),
-		plan.Phase{
+		{
 			Title:   "Bring the files to all servers",
 			Rolling: true,
-			Tasks:   append(on(x.origin, stage), each(r.Web, a.localFolders()...)...),
-		})
+			Tasks:   append(on(x.origin, stage), each(x.web, a.localFolders()...)...),
+		},
+	}
 
 	if a.Migrate == "" {
-		return phases, next
+		return phases, nil
+	}
+	if x.absent.Has(site.Backup) && r.Backups == "" {
+		return nil, fmt.Errorf("a migration needs a backup first, and %s stores the backups:\nbring it back, or delete the line migrate", x.absent.Name)
 	}
 
 	backup := plan.Task{
@@ -187,9 +227,17 @@ func (x *Releaser) Stage(folder, commit string) (plan.Plan, int) {
 		Script: "cd " + a.folderOf(next) + "/app\n" + asApp(a.Migrate) + "\n",
 	}
 
+	sync := plan.Task{
+		Title:  "wait for the files",
+		Check:  true,
+		Retry:  settleTime,
+		Func:   syncWithout(x.absent),
+		Manual: "drover files sync",
+	}
+
 	return append(phases,
 		plan.Phase{Title: "Migrate", Rolling: true, Tasks: append(on(r.primary, backup), on(x.origin, migrate)...)},
-		r.syncFiles("Sync the files", "wait for the files")), next
+		plan.Phase{Title: "Sync the files", Tasks: each(r.FileServers, sync)}), nil
 }
 
 // localFolders returns the tasks that create the writable folders which file sync leaves out, such
@@ -256,7 +304,7 @@ func (x *Releaser) Previous() (int, error) {
 // serve returns a phase that writes the virtual hosts as they are at this point of the plan.
 func (x *Releaser) serve(title, task string, undoable bool) plan.Phase {
 	phase := plan.Phase{Title: title, Undoable: undoable}
-	for _, m := range x.r.Web {
+	for _, m := range x.web {
 		t := x.r.virtualHost(m)
 		t.Title = task
 		t.Guard = t.Guard + `drover files --help | grep -q '^ *switch ' || { echo "Drover is too old here: apply first."; exit 1; }`
@@ -267,7 +315,9 @@ func (x *Releaser) serve(title, task string, undoable bool) plan.Phase {
 }
 
 // Switch returns the plan that tries a release on each server, and then serves it to the visitors.
-// The link "current" moves after the proof: until then, the next run returns to the old release.
+//
+// The link "current" decides what an apply serves after an interruption. So it moves last in a release, and right after the
+// trial in a rollback: either way, an apply does not bring doubtful code to the visitors.
 func (x *Releaser) Switch(to int, proof plan.Plan) plan.Plan {
 	r := x.r
 	a := x.app
@@ -282,7 +332,7 @@ func (x *Releaser) Switch(to int, proof plan.Plan) plan.Plan {
 	a.releases.Current = from
 
 	prove := plan.Phase{Title: "Fetch a page from each server"}
-	for _, m := range r.Web {
+	for _, m := range x.web {
 		pages := PagesScript(r.Site, m) + selectApp(r.Site, a.Kind, a.Host) + "\n"
 		check := plan.Task{
 			Title:  "fetch its first page",
@@ -298,8 +348,18 @@ func (x *Releaser) Switch(to int, proof plan.Plan) plan.Plan {
 	}
 
 	link := func(n int) string { return fmt.Sprintln("drover files switch", a.ReleaseTree().Name, n) }
-	confirm := plan.Task{Title: "move the link current", Done: "false", Script: link(to), Undo: link(x.Current())}
-	return compact(plan.Plan{try, live, prove}, proof, plan.Plan{{Title: "Confirm the release", Undoable: true, Tasks: on(x.origin, confirm)}})
+	confirm := plan.Phase{Title: "Confirm the release", Undoable: true, Tasks: on(x.origin, plan.Task{
+		Title:  "move the link current",
+		Done:   "false",
+		Script: link(to),
+		Undo:   link(x.Current()),
+	})}
+
+	if to < x.Current() {
+		return compact(plan.Plan{try, confirm, live, prove}, proof)
+	}
+
+	return compact(plan.Plan{try, live, prove}, proof, plan.Plan{confirm})
 }
 
 // FreeCache returns the plan that drops old releases from PHP-FPM's cache, which would fill up.

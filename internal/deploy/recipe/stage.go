@@ -18,12 +18,13 @@ import (
 type staging struct {
 	app
 	number int
-	commit string // that the owner's folder is from, or empty
-	upload string // the folder in which the release is put together
+	commit string       // that the owner's folder is from, or empty
+	absent site.Machine // gets the release when it returns; may be zero
+	upload string       // the folder in which the release is put together
 }
 
-func newStaging(a app, number int, commit string) staging {
-	return staging{a, number, commit, a.ReleaseTree().Path + ".upload"}
+func newStaging(a app, number int, commit string, absent site.Machine) staging {
+	return staging{a, number, commit, absent, a.ReleaseTree().Path + ".upload"}
 }
 
 // task returns the task that uploads a folder, and brings the release to all servers.
@@ -192,10 +193,16 @@ func (s staging) checkLinks(ctx context.Context, m plan.Remote) error {
 
 // send brings the release to all servers, after the writable paths that it links to.
 func (s staging) send(ctx context.Context, m plan.Remote) error {
-	sync := shell.Quote("drover", "files", "sync", s.Name) + " >&2\n"
-	release := shell.Quote("drover", "files", "release", s.ReleaseTree().Name, s.upload, "--stage", "--json") + "\n"
+	if err := syncWithout(s.absent, s.Name)(ctx, m); err != nil {
+		return err
+	}
 
-	text, err := m.Change(ctx, sync+release)
+	release := shell.Quote("drover", "files", "release", s.ReleaseTree().Name, s.upload, "--stage", "--json")
+	if s.absent.Name != "" {
+		release += " --force"
+	}
+
+	text, err := m.Change(ctx, release+"\n")
 	if err != nil {
 		return err
 	}
@@ -208,5 +215,9 @@ func (s staging) send(ctx context.Context, m plan.Remote) error {
 		return fmt.Errorf("the upload has become release %d, and not release %d", released.Release, s.number)
 	}
 
-	return nil
+	if s.absent.Name == "" {
+		return nil
+	}
+
+	return syncWithout(s.absent, s.ReleaseTree().Name)(ctx, m) // --force overlooks each server that fails
 }

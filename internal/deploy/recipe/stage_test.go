@@ -68,7 +68,7 @@ func TestStaging(t *testing.T) {
 			fill(t, machines.Root+"/var/www/site/app", "shared", row.shared)
 			fill(t, machines.Root+"/var/www/releases/site/current/app", "release", row.release)
 
-			got := machines.Run(newStaging(newRecipe(s.Site, s.facts).Layout(), 2, "abc").task(own))
+			got := machines.Run(newStaging(newRecipe(s.Site, s.facts).Layout(), 2, "abc", site.Machine{}).task(own))
 			if got.Err == nil {
 				got = machines.Run(plan.Task{Check: true, Script: "cd staged\n" + row.script})
 			}
@@ -86,7 +86,7 @@ func TestStaging(t *testing.T) {
 func TestStagingChecksTheNumber(t *testing.T) {
 	s := newScene(site.Folder, 2)
 
-	got := plantest.New(t, "number=3\n"+fakeOrigin).Run(newStaging(newRecipe(s.Site, s.facts).Layout(), 2, "abc").task(t.TempDir()))
+	got := plantest.New(t, "number=3\n"+fakeOrigin).Run(newStaging(newRecipe(s.Site, s.facts).Layout(), 2, "abc", site.Machine{}).task(t.TempDir()))
 	if !strings.Contains(got.Text(), "has become release 3, and not release 2") {
 		t.Errorf("got %+v", got)
 	}

@@ -8,8 +8,8 @@ import (
 )
 
 // ProblemsScript returns a script that prints a line for each problem of a machine that the
-// directors can't see. It runs without set -e.
-func ProblemsScript(s site.Site, facts survey.Machines, m site.Machine) string {
+// directors can't see. It runs without set -e. While a release or a rollback is switching, a server may serve either release.
+func ProblemsScript(s site.Site, facts survey.Machines, m site.Machine, switching bool) string {
 	r := newRecipe(s, facts)
 	script := ":\n"
 	expect := func(test, format string, args ...any) {
@@ -26,8 +26,12 @@ func ProblemsScript(s site.Site, facts survey.Machines, m site.Machine) string {
 		return script
 	}
 
+	if len(facts.OpenTokens(m.Name)) > 0 {
+		return script + "echo " + quote("it has missed a release, and gets no visitors until it has caught up. If that lasts, run drover deploy apply.") + "\n"
+	}
+
 	for _, a := range r.Apps {
-		if a.releases.Current > 0 {
+		if a.releases.Current > 0 && !switching {
 			expect("grep -qswF "+a.DocumentRoot()+" "+r.virtualHost(m).File.Path,
 				"release %d of %s is current, but visitors get another: run drover deploy apply.", a.releases.Current, a.Host)
 		}

@@ -19,7 +19,7 @@ func TestProblemsScript(t *testing.T) {
 	m := s.Machines[1]
 
 	host := r.virtualHost(m).File
-	script := strings.NewReplacer(host.Path, "host", r.CopyStamp(), "stamp").Replace(ProblemsScript(s.Site, s.facts, m))
+	script := strings.NewReplacer(host.Path, "host", r.CopyStamp(), "stamp").Replace(ProblemsScript(s.Site, s.facts, m, false))
 	const healthy = `touch stamp is-active; code=200; curl() { echo "$code 5 "; }; systemctl() { [ -e $2 ]; }; `
 	for fault, want := range map[string]string{
 		"touch -d '-2 hours' stamp":            "^$",
@@ -41,7 +41,7 @@ func TestProblemsScript(t *testing.T) {
 func TestProblemsScriptWithoutWebServer(t *testing.T) {
 	s := newScene(site.WordPress, 3)
 	s.Machines[0].Roles = []site.Role{site.Director}
-	if script := ProblemsScript(s.Site, s.facts, s.Machines[0]); strings.Contains(script, "curl") {
+	if script := ProblemsScript(s.Site, s.facts, s.Machines[0], false); strings.Contains(script, "curl") {
 		t.Errorf("a director fetches a page from itself:\n%s", script)
 	}
 }

@@ -57,7 +57,11 @@ type Facts struct {
 	Files      []string // which of drover.ini and the keys for HTTPS and backups it has, without their folders
 	Profile    []string // the sorted lines of ProfileScript
 	Releases   []Releases
-	Releasing  bool // a release has changed its virtual host, and has not ended
+	Releasing  bool    // a release has changed its virtual host, and has not ended
+	Switch     *Switch // the release or rollback that has not ended, or nil. Drover 0.4.0 has stored none
+	// Absent has a token for each web server that has missed a release. CaughtUp has the tokens that this machine has met.
+	Absent   map[string]string
+	CaughtUp []string
 
 	// Applied is the site that the last complete run has set up, or nil. Begun is true once any run
 	// has changed the machine.
@@ -69,21 +73,6 @@ type Facts struct {
 	AppliedFile *site.AppliedFile
 	// Pending is the site of a run that has not ended, with the machines that it was about to remove; or nil.
 	Pending *site.Site
-}
-
-// Releases describes an app's tree of releases on one machine.
-type Releases struct {
-	App     string
-	Origin  string // as the agent knows it; empty if that does not answer
-	Current int    // 0 if the link is missing
-	Kept    []int  // in ascending order
-	Sources map[int]Source
-}
-
-// A Source says where a release is from.
-type Source struct {
-	Uploaded time.Time
-	Commit   string // empty if the folder was not in git
 }
 
 // An Address is an IP address on an interface.

@@ -68,11 +68,12 @@ var (
 	architectures   = map[string]string{"x86_64": "amd64", "aarch64": "arm64"}
 	systemDatabases = []string{"information_schema", "performance_schema", "mysql", "sys", "drover"}
 	listenerLine    = lazy.Compile(`^(?:\S+\s+){3}\S*:(\d+)\s+\S+(?:\s+users:\(\("([^"]*)")?`)
+	token           = lazy.Compile(`^[A-Z2-7]+$`)
 	serverVersion   = lazy.Compile(`Ver (\d+\.\d+\.\d+)`)
 )
 
 func parse(text string) (Facts, error) {
-	f := Facts{Packages: map[string]string{}}
+	f := Facts{Packages: map[string]string{}, Absent: map[string]string{}}
 	macs := map[string]string{}
 	for line := range strings.Lines(host.Printable(text)) {
 		key, value, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -183,6 +184,20 @@ func (f *Facts) addWeb(key, value string, words []string) {
 
 	case "releasing":
 		f.Releasing = true
+
+	case "switch":
+		var s Switch
+		if json.Unmarshal([]byte(value), &s) == nil { // a power cut may have left it empty
+			f.Switch = &s
+		}
+
+	case "absent":
+		if token.MatchString(words[1]) {
+			f.Absent[words[0]] = words[1]
+		}
+
+	case "caughtup":
+		f.CaughtUp = append(f.CaughtUp, value)
 
 	case "profile":
 		f.Profile = append(f.Profile, value)

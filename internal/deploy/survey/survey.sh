@@ -36,6 +36,11 @@ command -v drover | each command
 sed -n 's/^[[:space:]]*origin[[:space:]]/origin /p' /etc/drover/drover.conf | head -n 1
 [ -d "$state" ] && echo begun
 grep -qs '^# serve ' "$state"/undo/*[0-9] && echo releasing
+each switch <"$state/undo/switch.json"
+for note in /usr/local/share/drover/health/absent/*; do
+  [ -f "$note" ] && echo "absent ${note##*/} $(head -n 1 "$note")"
+done
+find /usr/local/share/drover/health/caught-up -type f -printf 'caughtup %f\n'
 [ -f "$state/applied.json" ] && echo "appliedat $(date -r "$state/applied.json" +%s)"
 sed -n 's/^[[:space:]]*recipient[[:space:]]/recipient /p' /etc/drover/drover.conf | head -n 1
 for record in applied pending installed file; do

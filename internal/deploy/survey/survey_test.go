@@ -43,6 +43,7 @@ root "/var/www/my site"
 	prefix := netip.MustParsePrefix("192.0.2.11/24")
 	mac := "02:00:00:00:02:0b"
 	want := Facts{
+		Absent:   map[string]string{},
 		Hostname: "web1", Kernel: "6.1.0-28-arm64", Arch: "arm64", System: "debian", Release: "12", Apt: true, Systemd: true,
 		Interface: "eth0", Prefix: prefix, MAC: mac, Addresses: []Address{{"eth0", prefix, mac}},
 		Listeners: []Listener{{80, "apache2"}, {3306, ""}}, FreeDisk: 2 << 20,

@@ -11,7 +11,8 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 )
 
-// Machines are rs1 to rs4, which share one folder. It is their working directory, and has their /etc and /var.
+// Machines are rs1 to rs4, which share one folder. It is their working directory, and has their /etc and /var,
+// and their /usr/local/share as share.
 type Machines struct {
 	Root  string
 	Fakes string // runs before each script, with the machine's name in $machine
@@ -71,7 +72,7 @@ type machine struct {
 }
 
 func (m machine) confine(script string) string {
-	moved := strings.NewReplacer("/var/", m.Root+"/var/", "/etc/", m.Root+"/etc/", "/usr/sbin/drover", "drover")
+	moved := strings.NewReplacer("/var/", m.Root+"/var/", "/etc/", m.Root+"/etc/", "/usr/local/share/", m.Root+"/share/", "/usr/sbin/drover", "drover")
 	return "cd " + m.Root + "\nmachine=" + m.name + "\n" + moved.Replace(m.Fakes+"\n"+script)
 }
 

@@ -9,10 +9,10 @@ stop() {
 
 set_aside() { [ ! -e "$1" ] || mv "$1" "$1.removed"; }
 
-stop drover-agent drover-proxy drover-mail drover-backup-copy.timer
+stop drover-agent drover-proxy drover-mail drover-backup-copy.timer drover-catch-up.path drover-catch-up.service
 [ ! -e /var/lib/drover/deploy/files/etc/msmtprc ] || rm -f /etc/msmtprc
-rm -f /etc/cron.d/drover-site /etc/drover/webhooks.conf /etc/drover/mail.conf
-rm -f /etc/systemd/system/drover-mail.service /etc/systemd/system/drover-backup-copy.*
+rm -f /etc/cron.d/drover-site /etc/drover/webhooks.conf /etc/drover/mail.conf /etc/drover/absent-*
+rm -f /etc/systemd/system/drover-mail.service /etc/systemd/system/drover-backup-copy.* /etc/systemd/system/drover-catch-up.*
 
 [ -z "$engine" ] || stop "$engine"
 drover agent --clear

@@ -1,0 +1,95 @@
+package recipe
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/drover-lvs/drover/internal/deploy/plan"
+	"github.com/drover-lvs/drover/internal/deploy/plan/plantest"
+	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/deploy/survey"
+	"github.com/drover-lvs/drover/test/must"
+)
+
+func TestDirectorsConfirmTheAbsence(t *testing.T) {
+	const fake = `drover() {
+    case $1 in
+    status) echo '{"virtual_servers": [{"real_servers": [{"address": "192.0.2.12:%d", "alive": true}, {"address": "192.0.2.13:80", "alive": true}]}]}' ;;
+    vrrp) echo '[{"name": "site", "state": "%s"}]' ;;
+    esac
+}
+mkdir -p /etc/keepalived
+echo '%s' >/etc/keepalived/keepalived.conf
+`
+	const fence = "include /etc/drover/absent-rs2.*"
+
+	for name, row := range map[string]struct {
+		alivePort   int
+		state, file string
+		want        string
+	}{
+		"it is off":            {databasePort, "MASTER", fence, "<nil>"},
+		"only ssh fails":       {80, "MASTER", fence, "still gets visitors"},
+		"it may have the VIPs": {databasePort, "BACKUP", fence, "may still have them"},
+		"a site of 0.4.0":      {databasePort, "MASTER", "", "apply with this Drover"},
+	} {
+		s := serving(site.Apache, 2)
+		delete(s.facts, "rs2")
+
+		x, err := NewReleaser(s.Site, s.facts, "")
+		must.NoError(t, err)
+
+		got := plantest.New(t, fmt.Sprintf(fake, row.alivePort, row.state, row.file)).Run(x.fence(1)[0].Tasks[0])
+		if !strings.Contains(fmt.Sprint(got.Err), row.want) {
+			t.Errorf("%s: got %v, want %s", name, got.Err, row.want)
+		}
+	}
+}
+
+func TestWhatNeedsTheAbsentMachine(t *testing.T) {
+	for name, row := range map[string]struct {
+		absent  string
+		change  func(*scene)
+		release int
+		want    string
+	}{
+		"nothing":            {"rs3", func(*scene) {}, 2, "<nil>"},
+		"the first release":  {"rs3", func(*scene) {}, 0, "the first release needs all servers"},
+		"a migration":        {"rs3", func(s *scene) { s.Migrate = "true" }, 2, "rs3 stores the backups"},
+		"a store that stays": {"rs2", func(s *scene) { s.Migrate = "true" }, 2, "<nil>"},
+		"the only director":  {"rs1", func(s *scene) { s.Machines[1].Roles = s.Machines[2].Roles }, 2, "the only director"},
+	} {
+		s := serving(site.Apache, row.release)
+		row.change(s)
+		delete(s.facts, row.absent)
+		if row.release == 0 {
+			s.edit("rs1", func(f *survey.Facts) { f.Releases = nil })
+			s.edit("rs2", func(f *survey.Facts) { f.Releases = nil })
+		}
+
+		x, err := NewReleaser(s.Site, s.facts, "")
+		if err == nil {
+			_, err = x.Stage("code", "")
+		}
+		if !strings.Contains(fmt.Sprint(err), row.want) {
+			t.Errorf("%s: got %v, want %s", name, err, row.want)
+		}
+	}
+}
+
+func TestSyncOverlooksOnlyTheAbsentServer(t *testing.T) {
+	for output, want := range map[string]string{
+		`[{"server": "rs2", "error": "away"}, {"server": "rs3"}]`: "<nil>",
+		`[{"server": "rs3", "error": "no room"}]`:                 "rs3: no room",
+		`[{"error": "paused"}]`:                                   "paused",
+		"":                                                        "no agent",
+	} {
+		fake := "drover() { printf %s '" + output + "'; echo no agent >&2; return 1; }\n"
+
+		got := plantest.New(t, fake).Run(plan.Task{Check: true, Func: syncWithout(site.Machine{Name: "rs2"})})
+		if !strings.Contains(fmt.Sprint(got.Err), want) {
+			t.Errorf("%s: got %v, want %s", output, got.Err, want)
+		}
+	}
+}
