@@ -19,7 +19,7 @@ contents:
 overrides:
   deb:
     depends: [iproute2, mount]
-    recommends: [drover-ipvsadm, ca-certificates, kmod, nftables]
+    recommends: [drover-ipvsadm, ca-certificates, kmod, logrotate, nftables]
     suggests: [acl, age, bird2, curl, debootstrap, frr, iptables, mariadb-backup, mariadb-client, mariadb-server, mysql-client, mysql-server,
       nginx, openssh-client, openssh-server, rsync, zstd]
     scripts:
@@ -28,7 +28,7 @@ overrides:
       postremove: scripts/postremove.sh
   rpm:
     depends: [iproute, util-linux]
-    recommends: [drover-ipvsadm, ca-certificates, kmod, nftables, tar]
+    recommends: [drover-ipvsadm, ca-certificates, kmod, logrotate, nftables, tar]
     suggests: [acl, age, bird, curl, debootstrap, frr, iptables, mariadb-backup, mariadb, mariadb-server, mysql, mysql-server,
       nginx, openssh-clients, openssh-server, rsync, zstd]
     scripts:

@@ -53,7 +53,7 @@ func (d *disks) read(every time.Duration, check func() []status.Values) []status
 // writtenPaths returns the paths that the site writes to. An entry may be empty or not a local path, such as a
 // repository's URL.
 func writtenPaths(m *order.Machine) []string {
-	paths := []string{"/", "/var/log", "/var/lib/mysql", m.Backups.State, m.Backups.Repository}
+	paths := []string{"/", "/var/log", "/var/lib/mysql", "/srv/backups", m.Backups.State, m.Backups.Repository}
 	for i := range m.Files.Trees {
 		paths = append(paths, string(m.Files.Trees[i].Path))
 	}

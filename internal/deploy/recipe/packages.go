@@ -63,7 +63,7 @@ func (r *recipe) packagesOf(m site.Machine) (names []string) {
 
 	names = append(names, "curl") // for the proof
 	if m.Has(site.Web) {
-		names = append(names, "rsync")
+		names = append(names, "rsync", "logrotate")
 		if r.isNew(m) {
 			names = slices.Concat(names, r.webPackages(m), r.Install)
 		}

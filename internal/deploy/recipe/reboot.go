@@ -44,7 +44,7 @@ func Reboot(s site.Site, facts survey.Machines, machines []site.Machine) plan.Pl
 		}
 
 		tasks := append(r.handOver(m),
-			plan.Task{Title: "install updates", Done: "false", Script: alone + upgrade + "\n"},
+			plan.Task{Title: "install updates", Done: "false", Script: alone + upgrade + "\n" + scripts("tidy.sh")},
 			plan.Task{Title: "reboot", Done: "false", Retry: settleTime, Script: alone + "touch " + rebooting + "\nrm -f " + drained + "\n" +
 				"systemd-run --on-active=2 --timer-property=AccuracySec=100ms systemctl reboot\n"},
 			plan.Task{

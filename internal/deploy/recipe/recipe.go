@@ -50,6 +50,7 @@ func Build(s site.Site, facts survey.Machines) (plan.Plan, error) {
 		r.backupCopy(),
 		r.testAlerts(),
 		r.cron(),
+		r.logRotation(),
 		r.consoles(),
 	), nil
 }
@@ -71,6 +72,9 @@ type recipe struct {
 	FileServers []site.Machine
 
 	Apps []app // the main one first
+
+	// HasOlderDrover is set for a release on machines with Drover 0.4.0, which don't know all keywords. An apply upgrades first.
+	HasOlderDrover bool
 
 	former   site.Site    // of the last complete run
 	undoable bool         // the site runs, and its former settings still fit the machines' addresses

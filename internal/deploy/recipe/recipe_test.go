@@ -344,7 +344,7 @@ func TestSSHOnAnotherPort(t *testing.T) {
 
 func TestExistingServersPackages(t *testing.T) {
 	s := newScene(site.Existing, 2)
-	want := []string{"apache2", "curl", "libapache2-mod-php8.2", "mariadb-backup", "mariadb-server", "php-bcmath", "rsync"}
+	want := []string{"apache2", "curl", "libapache2-mod-php8.2", "logrotate", "mariadb-backup", "mariadb-server", "php-bcmath", "rsync"}
 	if diff := cmp.Diff(want, newRecipe(s.Site, s.facts).packagesOf(s.Machines[0])); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

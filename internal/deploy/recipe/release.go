@@ -90,6 +90,9 @@ func NewReleaser(s site.Site, facts survey.Machines, name string) (*Releaser, er
 	x := &Releaser{r: r, app: a, web: only(r.Web, r.isPresent)}
 	x.absent = prefer(only(r.Machines, func(m site.Machine) bool { return !r.isPresent(m) }))
 	r.FileServers = only(r.FileServers, r.isPresent)
+	r.HasOlderDrover = slices.ContainsFunc(x.web, func(m site.Machine) bool {
+		return strings.HasPrefix(facts[m.Name].Drover.Version, "0.4.")
+	})
 
 	// If the absent machine is an origin, a server with the current release takes over.
 	r.origin = prefer(x.web, func(m site.Machine) bool {

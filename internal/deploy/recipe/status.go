@@ -15,6 +15,10 @@ func ProblemsScript(s site.Site, facts survey.Machines, m site.Machine, switchin
 	expect := func(test, format string, args ...any) {
 		script += test + " || echo " + quote(fmt.Sprintf(format, args...)) + "\n"
 	}
+	if m.Has(site.Backup) && !m.Has(site.Web) { // the directors ask only their servers
+		expect(`[ "$(df --output=pcent `+storeFolder+` | tr -dc 0-9)" -lt 95 ]`, "the disk with the backups is nearly full: grow it, or keep fewer.")
+	}
+
 	if r.copiesBackups(m) {
 		expect("systemctl --quiet is-active "+CopyUnit+".timer", "the timer that copies the backups is stopped: run drover deploy apply.")
 		// A unit whose mount is missing does not count as failed.

@@ -19,6 +19,9 @@ func unit(title, name string) plan.Task {
 	}
 }
 
+// isMasked ends the Done test of a unit that the owner may do without.
+const isMasked = ` || [ "$(systemctl is-enabled $unit)" = masked ]`
+
 // ownUnit returns the task for the file of a unit that runs and is enabled.
 func ownUnit(name, content string) plan.Task {
 	const reload = "systemctl daemon-reload\n"
@@ -71,7 +74,7 @@ func (r *recipe) startDatabases() plan.Plan {
 
 func (r *recipe) consoles() plan.Plan {
 	start := unit("start the console", "drover-console")
-	start.Done += ` || [ "$(systemctl is-enabled $unit)" = masked ]` // the way to do without it
+	start.Done += isMasked
 	return plan.Plan{{Title: "Start the consoles", Tasks: each(r.Directors, start)}}
 }
 

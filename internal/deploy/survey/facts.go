@@ -114,6 +114,7 @@ type Database struct {
 	Writable  bool     // read_only is off: of managed servers, this is the primary
 
 	NeedsPassword bool // root logs in only with the password in /root/.my.cnf
+	KeepsAllLogs  bool // its binary logs never expire
 }
 
 // Machines has the facts of a site's machines, by the machine's name.

@@ -147,7 +147,7 @@ func parse(text string) (Facts, error) {
 			f.Recipient = words[0]
 		case "installed":
 			err = json.Unmarshal([]byte(value), &f.Drover.Installed)
-		case "dbserver", "read_only", "needs_password", "database":
+		case "dbserver", "read_only", "needs_password", "logs_expire", "database":
 			f.Database.add(key, value)
 		case "zone":
 			f.Zone = value
@@ -252,6 +252,9 @@ func (d *Database) add(key, value string) {
 
 	case key == "needs_password":
 		d.NeedsPassword = true
+
+	case key == "logs_expire":
+		d.KeepsAllLogs = value == "0"
 
 	case value == "drover":
 		d.Managed = true

@@ -66,6 +66,7 @@ sql() { timeout 10 "$client" --batch --skip-column-names --execute "$1"; }
 if [ -n "$server" ] && [ -n "$client" ] && read_only=$(sql 'SELECT @@read_only + 0'); then
   echo "read_only $read_only"
   timeout 10 "$client" --no-defaults --socket "$(sql 'SELECT @@socket')" --execute 'DO 1' || echo "needs_password yes"
+  sql 'SELECT @@binlog_expire_logs_seconds' | each logs_expire
   sql 'SHOW DATABASES' | each database
 fi
 

@@ -13,7 +13,7 @@ import (
 // and a few that a server of the user's own may have.
 const offered = `apache2 libapache2-mod-php nginx php-fpm php-mysql php-opcache mariadb-server mariadb-backup rsync
 wordpress wordpress-theme-twentytwentythree php-mbstring php-xml php-zip openssl ca-certificates kmod nftables
-php cron msmtp msmtp-mta systemd-timesyncd sudo php-curl php-bcmath php-gd php-gmp pebble`
+php cron logrotate msmtp msmtp-mta systemd-timesyncd sudo php-curl php-bcmath php-gd php-gmp pebble`
 
 // bareRoot returns the Debian file tree of a bare lab's servers.
 func (c Config) bareRoot() debian.Root {

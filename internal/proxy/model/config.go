@@ -53,6 +53,7 @@ type Site struct {
 
 	MaxClientRequests int    // replaces the Config's, unless it is 0
 	ClientZone        string // sites with the same zone count such requests together; empty for none
+	Unlogged          bool   // the access log leaves its requests out
 
 	Guards  Guards  // apply to every request
 	Default Actions // apply where the first matching rule says nothing

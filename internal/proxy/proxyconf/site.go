@@ -46,6 +46,12 @@ var siteRows = strict(keyword.Table[block]{
 		Help:   "Replaces [the proxy's](#proxy) limit for this site. Sites with the same zone count together",
 	},
 	{
+		Name:   "access_log",
+		Values: "off",
+		Read:   readUnlogged,
+		Help:   "Leaves this site's requests out of [the proxy's](#proxy) log, as for a site that only health checks use",
+	},
+	{
 		Name:    "certificate",
 		Values:  "auto|FILE [KEY_FILE]",
 		Repeats: true,
@@ -64,6 +70,15 @@ func readClientRequests(b *block, l *line) (err error) {
 
 	b.site.MaxClientRequests, err = number(words[0], 1, 1<<30, "a number")
 	return err
+}
+
+func readUnlogged(b *block, l *line) error {
+	if !slices.Equal(l.Statement().Values(), []string{"off"}) {
+		return errors.New("expected off: all sites share the log that the block proxy names")
+	}
+
+	b.site.Unlogged = true
+	return nil
 }
 
 func readSite(f *file, l *line) error {

@@ -16,3 +16,13 @@ func TestSiteLimitsClientRequests(t *testing.T) {
 		}
 	}
 }
+
+func TestSiteCanOnlyTurnItsLogOff(t *testing.T) {
+	if !mustParse(t, inSite("access_log off")).Sites[0].Unlogged {
+		t.Error("the site is logged")
+	}
+
+	if _, _, err := Parse("f", inSite("access_log /var/log/site.log")); err == nil {
+		t.Error("a site has a log of its own")
+	}
+}

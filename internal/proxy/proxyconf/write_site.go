@@ -26,6 +26,7 @@ func (p *printer) site(s *model.Site) {
 
 		perClient := appendIf([]string{strconv.Itoa(s.MaxClientRequests)}, s.ClientZone != "", "zone", s.ClientZone)
 		p.lineIf(s.MaxClientRequests != 0, "max_client_requests", perClient...)
+		p.lineIf(s.Unlogged, "access_log", "off")
 		p.guards(&s.Guards)
 		p.actions(&s.Default)
 

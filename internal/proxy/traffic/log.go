@@ -68,6 +68,10 @@ func (l *Log) Set(f *File) {
 
 // Observe queues the line of a finished request. If the queue is full, it counts the line as lost.
 func (l *Log) Observe(r *forward.Record) {
+	if r.Site != nil && r.Site.Unlogged {
+		return
+	}
+
 	for q := l.current.Load(); q != nil; q = l.current.Load() {
 		var space [1024]byte
 		var line []byte

@@ -70,6 +70,21 @@ func TestLogFollowsAMove(t *testing.T) {
 	expect(t, "lines", []int{linesOf(path + ".1"), linesOf(path)}, []int{0, 1})
 }
 
+func TestUnloggedSite(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "access.log")
+	var l Log
+	l.Set(must.Get(Open(model.AccessLog{Path: path})))
+
+	for _, site := range []*model.Site{nil, {}, {Unlogged: true}} {
+		r := record()
+		r.Site = site
+		l.Observe(r)
+	}
+
+	l.Set(nil)
+	expect(t, "lines", linesOf(path), 2)
+}
+
 func TestReopeningLosesNoLine(t *testing.T) {
 	settings := model.AccessLog{Path: filepath.Join(t.TempDir(), "access.log")}
 	var l Log

@@ -1,0 +1,39 @@
+package deploy
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// largeAside is the size in MiB from which status names a folder with data that Drover has set aside.
+const largeAside = 100
+
+// asideScript prints the size and name of each such folder.
+const asideScript = `du -sm /var/backups/drover-* 2>/dev/null | sed 's/^/aside /'
+`
+
+const onlyCopy = "Drover never deletes that, because it may be an only copy."
+
+// addAside adds a notice if a line of du names a large folder.
+func (s *Status) addAside(machine, line string) {
+	var size int
+	var folder string
+	if _, err := fmt.Sscan(line, &size, &folder); err == nil && size >= largeAside {
+		addOnce(&s.Notices, fmt.Sprintf("%s has %d MiB in %s. %s", machine, size, folder, onlyCopy))
+	}
+}
+
+// addDatabaseGrowth adds a notice for what grows in a database server until the owner acts.
+func (s *Status) addDatabaseGrowth(c *contact) {
+	aside := slices.DeleteFunc(slices.Clone(c.facts.Database.Databases), func(name string) bool {
+		return !strings.HasPrefix(name, "drover_old_") && !strings.HasPrefix(name, "drover_copy_")
+	})
+	if len(aside) > 0 {
+		addOnce(&s.Notices, fmt.Sprintf("A restore has left %s in the database. %s", strings.Join(aside, ", "), onlyCopy))
+	}
+
+	if c.facts.Database.KeepsAllLogs {
+		addOnce(&s.Notices, "The binary logs on "+c.Name+" never expire: set binlog_expire_logs_seconds there.")
+	}
+}

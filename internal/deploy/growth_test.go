@@ -1,0 +1,27 @@
+package deploy
+
+import (
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/drover-lvs/drover/internal/deploy/survey"
+)
+
+func TestStatusNamesWhatOnlyTheOwnerDeletes(t *testing.T) {
+	v := session()
+	c := v.contacts[2]
+	c.facts.Database = survey.Database{Databases: []string{"blog", "drover_old_1", "drover_copy_2"}, KeepsAllLogs: true}
+
+	var s Status
+	s.add(v.Site, c, "aside 99\t/var/backups/drover-deploy\naside 100\t/var/backups/drover-mariadb\n")
+
+	want := []string{
+		"A restore has left drover_old_1, drover_copy_2 in the database. " + onlyCopy,
+		"The binary logs on rs13 never expire: set binlog_expire_logs_seconds there.",
+		"rs13 has 100 MiB in /var/backups/drover-mariadb. " + onlyCopy,
+	}
+	if diff := cmp.Diff(want, s.Notices); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
