@@ -175,15 +175,23 @@ func (r *Run) lock(ctx context.Context, waiting func(string)) error {
 			return fmt.Errorf("two machines have the ssh destination %s", c.Destination())
 		}
 
-		unlock, err := plan.Lock(ctx, c.host, plan.Locks, func() { waiting(c.Label()) })
-		if err != nil {
-			return fmt.Errorf("%s: %w", c.Label(), err)
+		if err := r.lockOne(ctx, c, waiting); err != nil {
+			return err
 		}
 
-		r.unlocks = append(r.unlocks, unlock)
 		locked = append(locked, c.Destination())
 	}
 
+	return nil
+}
+
+func (r *Run) lockOne(ctx context.Context, c *contact, waiting func(string)) error {
+	unlock, err := plan.Lock(ctx, c.host, plan.Locks, func() { waiting(c.Label()) })
+	if err != nil {
+		return fmt.Errorf("%s: %w", c.Label(), err)
+	}
+
+	r.unlocks = append(r.unlocks, unlock)
 	return nil
 }
 

@@ -33,6 +33,16 @@ func (r *Run) notes() (notes []survey.Finding) {
 		})
 	}
 
+	for _, c := range r.contacts {
+		if c.facts.Drained {
+			notes = append(notes, survey.Finding{
+				Machine: c.Name,
+				Check:   "drain",
+				Text:    "it stays drained, unless this run upgrades Drover. To end that, run there: drover agent drain --cancel",
+			})
+		}
+	}
+
 	if text := r.storeNote(); text != "" {
 		notes = append(notes, survey.Finding{Check: "backups", Text: text})
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/deploy/host"
+	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/proof"
 	"github.com/drover-lvs/drover/internal/deploy/recipe"
 	"github.com/drover-lvs/drover/internal/deploy/site"
@@ -107,7 +108,11 @@ func PrepareReboot(ctx context.Context, d *host.Dialer, s site.Site, names []str
 		}
 	}
 
-	r.work = recipe.Reboot(r.Site, r.Facts, machines)
+	r.work = recipe.Reboot(r.Site, r.Facts, machines, func(ctx context.Context, m plan.Remote) error {
+		i := slices.IndexFunc(r.contacts, func(c *contact) bool { return c.Name == m.Name })
+		return r.lockOne(ctx, r.contacts[i], o.Waiting)
+	})
+
 	r.last = proof.Pages(r.Site, r.Facts)
 	r.Summary = "The machines are updated and rebooted"
 
@@ -115,22 +120,29 @@ func PrepareReboot(ctx context.Context, d *host.Dialer, s site.Site, names []str
 }
 
 // PrepareRotate plans to replace the site's passwords and keys.
-func PrepareRotate(ctx context.Context, d *host.Dialer, s site.Site, keepAppPasswords bool, o Options) (*Run, error) {
+func PrepareRotate(ctx context.Context, d *host.Dialer, s site.Site, what recipe.Rotation, o Options) (*Run, error) {
+	if what.Salts && s.App != site.WordPress {
+		return &Run{Site: s}, errors.New("only the app wordpress has salts that deploy can replace")
+	}
+
 	r, err := open(ctx, d, s, o)
 	if err != nil {
 		return r, err
 	}
 
-	r.work = recipe.Rotate(r.Site, r.Facts, keepAppPasswords)
+	r.work = recipe.Rotate(r.Site, r.Facts, what)
 	r.last = append(proof.Pages(r.Site, r.Facts), proof.Health(r.Site, r.Facts)...)
 	r.Summary = "The passwords and keys are new"
 
 	r.Closing = []string{
 		"Unchanged the files that the site's file names, HTTPS keys, console accounts,",
-		"          the database's root, and the apps' own users and salts",
+		"          the database's root, and the apps' own users",
 	}
 
-	if keepAppPasswords || s.App == site.Existing {
+	if s.App == site.WordPress && !what.Salts {
+		r.Closing = append(r.Closing, "Unchanged WordPress's salts, with which a login can be forged: see --salts")
+	}
+	if what.KeepAppPasswords || s.App == site.Existing {
 		r.Closing = append(r.Closing, "Unchanged the apps' passwords for the database")
 	}
 

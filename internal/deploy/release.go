@@ -105,7 +105,7 @@ func (r *Run) throughVIP(want Release) plan.Plan {
 		return r.absent != nil && m.Name == r.absent.Name
 	})
 
-	return proof.ThroughVIP(present)
+	return proof.ThroughVIP(present, r.Facts)
 }
 
 // noteAbsence says what becomes of the machine that the run goes on without.

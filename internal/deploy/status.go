@@ -154,6 +154,9 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 	case c.err != nil:
 		s.problem("%s does not answer: %v", c.Name, c.err)
 		return
+	case f.Applied == nil && f.Removed:
+		s.problem("The site was removed from %s. Reinstall that machine before you deploy to it again.", c.Name)
+		return
 	case f.Applied == nil || f.Applied.VIP != want.VIP:
 		s.problem("%s is not in the site: run drover deploy apply.", c.Name)
 		return

@@ -9,6 +9,7 @@ import (
 	"github.com/drover-lvs/drover/internal/cli/usage"
 	"github.com/drover-lvs/drover/internal/deploy"
 	"github.com/drover-lvs/drover/internal/deploy/host"
+	"github.com/drover-lvs/drover/internal/deploy/recipe"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
 
@@ -20,7 +21,7 @@ func newRebootCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
 		Long: `Install Debian's updates and reboot, on one machine at a time. Each first hands
 over the database and the VIPs, and gives its connections 30 seconds to end.
 The next follows only when all machines are in service again. Updates keep
-your configuration files, remove no package, and are not undone.`,
+your configuration files, remove only old kernels, and are not undone.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			prepare := func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {
 				return deploy.PrepareReboot(ctx, d, s, args, o)
@@ -35,7 +36,7 @@ your configuration files, remove no package, and are not undone.`,
 
 func newRotateCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
 	f := change{deployFlags: shared}
-	keep := false
+	var what recipe.Rotation
 	cmd := &cobra.Command{
 		Use:   "rotate",
 		Short: "Replace the site's passwords and keys",
@@ -45,18 +46,22 @@ meanwhile. If a run is cut short, old values may still work: run it again.
 
 The new password replaces the old one in the app's shared files: all PHP files,
 and others up to 256 KiB. Give it to other programs yourself. With app existing,
-that password stays.`,
+that password stays.
+
+--salts ends all logins to WordPress. Plugins that have encrypted a setting with
+the salts, such as a mail password, need that setting again.`,
 		Args: usage.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			prepare := func(ctx context.Context, d *host.Dialer, s site.Site, o deploy.Options) (*deploy.Run, error) {
-				return deploy.PrepareRotate(ctx, d, s, keep, o)
+				return deploy.PrepareRotate(ctx, d, s, what, o)
 			}
 			return f.execute(cmd, env, prepare)
 		},
 	}
 
 	f.addFlags(cmd)
-	cmd.Flags().BoolVar(&keep, "keep-app-passwords", false, "leave the apps' passwords for the database alone")
+	cmd.Flags().BoolVar(&what.KeepAppPasswords, "keep-app-passwords", false, "leave the apps' passwords for the database alone")
+	cmd.Flags().BoolVar(&what.Salts, "salts", false, "also replace WordPress's salts")
 	return cmd
 }
 

@@ -30,12 +30,14 @@ func Pages(s site.Site, facts survey.Machines) plan.Plan {
 	if s.App == site.None {
 		return nil
 	}
-	tasks := slices.Concat(recipe.AwaitCertificates(s), ownPages(s, facts), throughVIP(s))
+	tasks := slices.Concat(recipe.AwaitCertificates(s), ownPages(s, facts), throughVIP(s, facts))
 	return plan.Plan{{Title: pagesTitle, Tasks: tasks}}
 }
 
 // ThroughVIP returns the part of Pages that needs the directors.
-func ThroughVIP(s site.Site) plan.Plan { return plan.Plan{{Title: pagesTitle, Tasks: throughVIP(s)}} }
+func ThroughVIP(s site.Site, facts survey.Machines) plan.Plan {
+	return plan.Plan{{Title: pagesTitle, Tasks: throughVIP(s, facts)}}
+}
 
 // Health returns the rest of the proof.
 func Health(s site.Site, facts survey.Machines) plan.Plan {
@@ -123,7 +125,7 @@ func ownPages(s site.Site, facts survey.Machines) []plan.Task {
 
 // throughVIP fetches pages through the VIP. A web server has the VIP too, and would only reach itself. So the client is
 // another machine: one that is no director, or a director that stands by. If there is none, it is the active director.
-func throughVIP(s site.Site) []plan.Task {
+func throughVIP(s site.Site, facts survey.Machines) []plan.Task {
 	clients := slices.DeleteFunc(slices.Clone(s.Machines), func(m site.Machine) bool { return m.Has(site.Web) })
 	fromActive := false
 	if i := slices.IndexFunc(clients, func(m site.Machine) bool { return !m.Has(site.Director) }); i >= 0 {
@@ -136,7 +138,9 @@ func throughVIP(s site.Site) []plan.Task {
 	var servers []string
 	if s.Persistence == 0 { // otherwise one client reaches one server, and the doctor probes the others through the VIP
 		for _, m := range s.With(site.Web) {
-			servers = append(servers, m.Name)
+			if !facts[m.Name].Drained {
+				servers = append(servers, m.Name)
+			}
 		}
 	}
 

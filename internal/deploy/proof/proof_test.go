@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/plan/plantest"
 	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/deploy/survey"
 )
 
 // fakes stand in for the programs of a director. $holds is the interface with the VIP, $pool has
@@ -55,7 +56,7 @@ func TestThroughVIP(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			settings := "holds=eth0 ipvs=0 accept=0 state=MASTER pool='rs1 rs11' code=200\n" + row.settings + "\n"
 
-			got := plantest.New(t, settings+fakes).Run(throughVIP(s)[0])
+			got := plantest.New(t, settings+fakes).Run(throughVIP(s, nil)[0])
 			if (got.Err == nil) != row.passes || !strings.Contains(got.Text(), row.want) {
 				t.Errorf("got %+v, want success %v and %q", got, row.passes, row.want)
 			}
@@ -80,7 +81,7 @@ func TestClientOfTheVIP(t *testing.T) {
 		}
 
 		var got []string
-		for _, task := range throughVIP(s) {
+		for _, task := range throughVIP(s, nil) {
 			call := regexp.MustCompile(`(from_\w+) .*\n$`).FindStringSubmatch(task.Script + task.Manual)
 			got = append(got, task.Machine+" "+call[1])
 		}
@@ -131,5 +132,17 @@ func TestReports(t *testing.T) {
 		if !regexp.MustCompile(row.want).MatchString(got) {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
 		}
+	}
+}
+
+func TestDrainedServerNeedNotAnswer(t *testing.T) {
+	s := site.Site{VIP: netip.MustParseAddr("192.0.2.100"), App: site.WordPress, Machines: []site.Machine{
+		{Name: "rs1", Roles: []site.Role{site.Director, site.Web}},
+		{Name: "rs2", Roles: []site.Role{site.Web}},
+	}}
+
+	task := throughVIP(s, survey.Machines{"rs2": {Drained: true}})[0]
+	if !strings.HasSuffix(task.Manual, "from_active rs1\n") {
+		t.Errorf("the proof ends with %q", task.Manual[len(task.Manual)-30:])
 	}
 }

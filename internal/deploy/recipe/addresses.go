@@ -59,7 +59,12 @@ func Addresses(s site.Site, facts survey.Machines) []string {
 		}
 	}
 
-	add("Console", "https://%v/", netip.AddrPortFrom(r.Directors[0].Address, 8443))
+	if first := r.Directors[0]; r.hasStoppedConsole(first) {
+		add("Console", "stopped on %s; there, run: systemctl start drover-console", first.Name)
+	} else {
+		add("Console", "https://%v/", netip.AddrPortFrom(first.Address, 8443))
+	}
+
 	if r.applied {
 		return lines
 	}

@@ -98,18 +98,24 @@ func (r *recipe) backupStore() plan.Plan {
 // acceptBackups returns the task that makes the store accept the database servers' keys, and no other.
 func (r *recipe) acceptBackups(store site.Machine) plan.Task {
 	task := plan.Task{Title: "accept backups by SFTP"}
-	var keys, variables []string
+	var keys, inUse, variables []string
 	for i, m := range r.Databases {
 		name := fmt.Sprint("keys", i+1)
 		task.Inputs = append(task.Inputs, plan.Input{Name: name, Machine: m.Name, Script: survey.BackupKeysScript})
 		keys = append(keys, r.facts[m.Name].BackupKeys...)
 		variables = append(variables, "$"+name)
+
+		if found := r.facts[m.Name].BackupKeys; len(found) > 0 { // a second one is the next key of a rotation
+			inUse = append(inUse, found[0])
+		}
 	}
 
 	known := vars{"keys": strings.Join(keys, "\n"), "options": storeOptions}
 	task.Done = known.script("store-done.sh")
 	task.Guard = sshdGuard("backups", "the agents store backups", r.Databases)
-	if !r.wasStore(store) {
+	if r.wasStore(store) {
+		task.Guard = "(\n" + vars{"keys": strings.Join(inUse, "\n")}.script("store-revoked.sh") + ")\n" + task.Guard
+	} else {
 		task.Guard = known.script("store-guard.sh") + task.Guard
 	}
 

@@ -46,6 +46,8 @@ func TestStoreAcceptsExactlyTheServersKeys(t *testing.T) {
 	run(false, task("ssh-ed25519 A").Done)
 	s.deployed("rs1")
 	run(true, task().Guard)
+	run(true, task("ssh-ed25519 A", "ssh-ed25519 next").Guard)
+	run(false, task("ssh-ed25519 revoked", "ssh-ed25519 A").Guard)
 	run(false, "keys1= keys2=\n"+task().Script)
 	run(true, "keys1='ssh-ed25519 A' keys2='ssh-ed25519 B\nssh-ed25519 A\npty ssh-ed25519 C'\n"+task().Script)
 	run(true, `[ "$(find . ! -user root | xargs)" = './site ./site/backup' ]`)

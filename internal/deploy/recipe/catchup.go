@@ -19,12 +19,12 @@ const (
 // CatchUpScript is for the templates.
 func (*recipe) CatchUpScript() string { return catchUpScript }
 
-// canRelease reports whether deploy can switch the site's code.
-func (r *recipe) canRelease() bool { return r.App != site.None && r.App != site.Existing }
+// CanRelease reports whether deploy can switch the site's code.
+func (r *recipe) CanRelease() bool { return r.App != site.None && r.App != site.Existing }
 
 // catchUp installs the service with which a web server catches up with the releases that it has missed.
 func (r *recipe) catchUp() plan.Plan {
-	if !r.canRelease() {
+	if !r.CanRelease() {
 		return nil
 	}
 
@@ -104,7 +104,7 @@ func (r *recipe) FencePattern(server netip.Addr) string {
 	i := slices.IndexFunc(r.Web, func(m site.Machine) bool {
 		return server == m.Address || server == r.facts[m.Name].Address6(r.VIP6).Addr()
 	})
-	if i < 0 || !r.canRelease() {
+	if i < 0 || !r.CanRelease() {
 		return ""
 	}
 

@@ -56,6 +56,22 @@ func (r *recipe) rootPassword() plan.Plan {
 	})}}
 }
 
+// temporaryFolder keeps MariaDB's temporary tables out of /tmp, which PHP and every user can fill, and which is often small.
+// It counts from the server's next start. The owner's own tmpdir wins, because this file's name sorts before Debian's.
+func (r *recipe) temporaryFolder() plan.Plan {
+	if r.MySQL() || r.App == site.Existing {
+		return nil
+	}
+
+	return plan.Plan{{Title: "Set up the database", Undoable: r.undoable, Tasks: each(r.Databases, plan.Task{
+		Title: "keep its temporary tables out of /tmp",
+		File: &plan.File{
+			Path:    "/etc/mysql/mariadb.conf.d/40-drover-deploy.cnf",
+			Content: "# Written by drover deploy.\n[mariadbd]\ntmpdir = /var/tmp\n",
+		},
+	})}}
+}
+
 // database runs init on the primary, on the other old servers, and then on the new ones. When the
 // list of servers changes, the old ones need it again, to create and drop the accounts of the
 // others.

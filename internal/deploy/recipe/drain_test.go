@@ -43,7 +43,7 @@ func TestDrain(t *testing.T) {
 	drains := map[string]plan.Func{
 		"change": find(t, r.changeWebServers(), "leave the pools").Func,
 		"leave":  find(t, r.retire(s.Machines[2]), "let its connections end").Func,
-		"reboot": find(t, Reboot(s.Site, s.facts, s.Machines), "let its connections end").Func,
+		"reboot": find(t, Reboot(s.Site, s.facts, s.Machines, nil), "let its connections end").Func,
 	}
 
 	const (

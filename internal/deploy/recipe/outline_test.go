@@ -195,7 +195,7 @@ func TestOutlines(t *testing.T) {
 		}},
 		"upkeep": {site.Apache, "", func(t *testing.T, s *scene) string {
 			remove, remains := Remove(s.Site, s.facts, s.Machines)
-			return outline(t, slices.Concat(Reboot(s.Site, s.facts, s.Machines[:1]), Rotate(s.Site, s.facts, false), TestAlerts(s.Site), remove)) + strings.Join(remains, "\n") + "\n"
+			return outline(t, slices.Concat(Reboot(s.Site, s.facts, s.Machines[:1], nil), Rotate(s.Site, s.facts, Rotation{Salts: true}), TestAlerts(s.Site), remove)) + strings.Join(remains, "\n") + "\n"
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -3,8 +3,12 @@ package recipe
 import (
 	"fmt"
 
+	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
+
+// maintenanceFile exists during a release of a site that is in maintenance mode. It ends with the run's journal.
+const maintenanceFile = plan.State + "/undo/maintenance"
 
 // PagesScript returns the beginning of a script that calls the functions of pages.sh on a machine. They fetch the main
 // app's page, unless each_app calls them.
@@ -14,8 +18,8 @@ func PagesScript(s site.Site, m site.Machine) string {
 		plain = "127.0.0.1"
 	}
 
-	script := fmt.Sprintf("vip=%v vip6= self=%v from= plain=%s health=%s https=%s\n",
-		s.VIP, m.Address, plain, HealthHost, quote(s.HTTPS))
+	script := fmt.Sprintf("vip=%v vip6= self=%v from= plain=%s health=%s https=%s maintenance=%s\n",
+		s.VIP, m.Address, plain, HealthHost, quote(s.HTTPS), maintenanceFile)
 	if s.VIP6.IsValid() {
 		script += fmt.Sprintf("vip6=%v\n", s.VIP6)
 	}

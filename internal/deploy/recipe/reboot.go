@@ -15,8 +15,9 @@ const (
 	rebooting = "/run/drover-deploy.rebooting"
 )
 
-// Reboot returns the plan that updates and reboots the machines in turn. Each waits until the site can spare it.
-func Reboot(s site.Site, facts survey.Machines, machines []site.Machine) plan.Plan {
+// Reboot returns the plan that updates and reboots the machines in turn. Each waits until the site can spare it. A boot
+// ends the run's lock, and lock takes it again.
+func Reboot(s site.Site, facts survey.Machines, machines []site.Machine, lock plan.Func) plan.Plan {
 	r := newRecipe(s, facts)
 	upgrade := vars{"strict": "yes"}.script("apt.sh") + "apt_get upgrade --with-new-pkgs"
 	phases := plan.Plan{
@@ -53,6 +54,8 @@ func Reboot(s site.Site, facts survey.Machines, machines []site.Machine) plan.Pl
 				Retry:      rebootTime,
 				Reconnects: true,
 				Script:     "[ ! -e " + rebooting + " ] || { echo 'It has not shut down.'; exit 1; }\ntimeout 60 systemctl is-system-running --wait || true\n",
+				Func:       lock,
+				Manual:     "systemctl is-system-running --wait",
 			})
 
 		phases = append(phases, plan.Phase{Title: "Reboot " + m.Name, Undoable: true, Tasks: on(m, tasks...)}, r.awaitWhole("Check the site after "+m.Name))

@@ -32,6 +32,7 @@ func Build(s site.Site, facts survey.Machines) (plan.Plan, error) {
 		r.rootPassword(),
 		r.agents(),
 		r.moveDatabases(),
+		r.temporaryFolder(),
 		r.database(),
 		r.installApps(),
 		r.files(),

@@ -359,10 +359,26 @@ func (x *Releaser) Switch(to int, proof plan.Plan) plan.Plan {
 	})}
 
 	if to < x.Current() {
-		return compact(plan.Plan{try, confirm, live, prove}, proof)
+		return compact(plan.Plan{x.noteMaintenance(), try, confirm, live, prove}, proof)
 	}
 
-	return compact(plan.Plan{try, live, prove}, proof, plan.Plan{confirm})
+	return compact(plan.Plan{x.noteMaintenance(), try, live, prove}, proof, plan.Plan{confirm})
+}
+
+// noteMaintenance returns the phase that lets the checks accept the status 503, if the live site has it. It comes after the
+// migration, which may begin the maintenance.
+func (x *Releaser) noteMaintenance() plan.Phase {
+	m := x.web[0]
+	live := PagesScript(x.r.Site, m) + selectApp(x.r.Site, x.app.Kind, x.app.Host) + "\n" +
+		`fetch "$self" "$url/" -o /dev/null -w '%{http_code}' || true` + "\n"
+
+	return plan.Phase{Title: "Look at the live site", Tasks: each(only(x.r.Machines, x.r.isPresent), plan.Task{
+		Title:  "note whether it is in maintenance mode",
+		Done:   "false",
+		Show:   true,
+		Inputs: []plan.Input{{Name: "status", Machine: m.Name, Script: live}},
+		Script: vars{"maintenance": maintenanceFile}.script("maintenance.sh"),
+	})}
 }
 
 // FreeCache returns the plan that drops old releases from PHP-FPM's cache, which would fill up.

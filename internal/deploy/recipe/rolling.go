@@ -73,6 +73,13 @@ func (r *recipe) inTurn(title string, tasks func(site.Machine) []plan.Task) plan
 			Undo:      "touch " + drained + "\n" + drainInPlace + " || true\n",
 		}
 
+		if r.facts[m.Name].Drained { // by the owner, who also ends that
+			prove.Done = ""
+			prove.Script = PagesScript(running, m) + "each_app page \"$self\"\n"
+			phase.Tasks = slices.Concat(phase.Tasks, on(m, tasks(m)...), on(m, prove))
+			continue
+		}
+
 		phase.Tasks = slices.Concat(phase.Tasks, on(m, leave), on(m, tasks(m)...), on(m, prove, enter))
 	}
 

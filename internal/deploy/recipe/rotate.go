@@ -13,8 +13,15 @@ import (
 // formerPassword has an app's old password, while its account accepts two.
 const formerPassword = "/run/drover-deploy.password"
 
+// A Rotation says which of the apps' secrets change.
+type Rotation struct {
+	KeepAppPasswords bool
+	// Salts replaces WordPress's. That is no default, because plugins may have encrypted their settings with them.
+	Salts bool
+}
+
 // Rotate returns the plan that replaces the passwords and keys that deploy has made, while the site serves.
-func Rotate(s site.Site, facts survey.Machines, keepAppPasswords bool) plan.Plan {
+func Rotate(s site.Site, facts survey.Machines, what Rotation) plan.Plan {
 	r := newRecipe(s, facts)
 	trust := r.trustKeys()
 	trust.Holds = "false"
@@ -34,9 +41,15 @@ func Rotate(s site.Site, facts survey.Machines, keepAppPasswords bool) plan.Plan
 	}
 
 	for _, a := range r.Apps {
-		if a.Kind != site.Existing && !keepAppPasswords {
+		if a.Kind != site.Existing && !what.KeepAppPasswords {
 			phases = append(phases, r.rotatePassword(a)...)
 		}
+	}
+
+	if what.Salts {
+		const title = "Replace WordPress's salts"
+		replace := plan.Task{Title: "write new salts", Done: "false", Script: vars{"settings": r.Layout().settings}.script("rotate-salts.sh")}
+		phases = append(phases, plan.Phase{Title: title, Tasks: on(r.origin, replace)}, r.syncFiles(title, "wait for the salts"))
 	}
 
 	return compact(phases)

@@ -75,7 +75,14 @@ func (r *recipe) startDatabases() plan.Plan {
 func (r *recipe) consoles() plan.Plan {
 	start := unit("start the console", "drover-console")
 	start.Done += isMasked
-	return plan.Plan{{Title: "Start the consoles", Tasks: each(r.Directors, start)}}
+
+	wanted := only(r.Directors, func(m site.Machine) bool { return !r.hasStoppedConsole(m) })
+	return plan.Plan{{Title: "Start the consoles", Tasks: each(wanted, start)}}
+}
+
+// hasStoppedConsole reports whether the owner has stopped a director's console. One that has failed is started again.
+func (r *recipe) hasStoppedConsole(m site.Machine) bool {
+	return r.isOld(m) && r.facts[m.Name].ConsoleStopped
 }
 
 // clocks starts a time service on each machine, unless something else sets its clock, such as a container's host.

@@ -23,9 +23,11 @@ func TestPlansByKindOfSite(t *testing.T) {
 	kinds["wiki"].Extras = []site.Extra{{Name: "wiki", Domain: "wiki.example"}}
 	kinds["single"].Machines[1].Roles = []site.Role{site.Web, site.Database}
 
-	reboot := func(r *recipe) string { return fmt.Sprint(Reboot(r.Site, r.facts, r.Machines[:1])) }
+	reboot := func(r *recipe) string { return fmt.Sprint(Reboot(r.Site, r.facts, r.Machines[:1], nil)) }
 	rotate := func(keep bool) func(*recipe) string {
-		return func(r *recipe) string { return outline(t, Rotate(r.Site, r.facts, keep)[1:]) }
+		return func(r *recipe) string {
+			return outline(t, Rotate(r.Site, r.facts, Rotation{KeepAppPasswords: keep})[1:])
+		}
 	}
 	for _, row := range []struct {
 		script     func(*recipe) string

@@ -43,6 +43,10 @@ type Facts struct {
 	Packages map[string]string // the versions of the installed Debian packages, by name
 	Units    []string          // the active services, without ".service"
 
+	ConsoleStopped bool // and not failed
+	Drained        bool // the agent has left the pools, and not for deploy
+	Removed        bool // deploy has taken a site off the machine
+
 	Drover   Drover
 	Database Database
 	// DocumentRoots are the folders that the enabled sites of Apache or nginx serve.

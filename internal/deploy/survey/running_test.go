@@ -36,6 +36,10 @@ switch {"Site":"wiki","From":3,"To":2}
 absent rs2 TOKEN blog=9
 absent rs3 ../forged
 caughtup OLD
+removed
+consolestopped
+agent {"parts": [{"name": "files", "status": []}, {"name": "directors", "status": {"leaving": true}}]}
+logs_expire 0
 profile module headers
 releases blog 010 10 9 lost+found
 source 9 60
@@ -55,6 +59,7 @@ trees
 		Interface: "eth0", Packages: map[string]string{}, Addresses6: got.Addresses6, Zone: "+0100 +0200", Unsynchronized: true, Container: true,
 		Drover: Drover{Damaged: true}, Origin: "rs1", FilesKey: "ssh-ed25519 AAAA", Files: []string{"site.pem"}, Profile: []string{"module headers"},
 		Switch: &Switch{"wiki", 3, 2}, Absent: map[string]string{"rs2": "TOKEN"}, CaughtUp: []string{"OLD"},
+		Removed: true, ConsoleStopped: true, Drained: true, Database: Database{KeepsAllLogs: true},
 		Recipient: "age1a", AppliedAt: time.Unix(180, 0),
 		Releases: []Releases{
 			{"blog", "rs2", 10, []int{9, 10}, map[int]Source{9: {time.Unix(60, 0), ""}, 10: {time.Unix(120, 0), "abc+changes"}}},

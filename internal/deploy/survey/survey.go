@@ -185,6 +185,15 @@ func (f *Facts) addWeb(key, value string, words []string) {
 	case "releasing":
 		f.Releasing = true
 
+	case "removed":
+		f.Removed = true
+
+	case "consolestopped":
+		f.ConsoleStopped = true
+
+	case "agent":
+		f.Drained = isLeaving(value)
+
 	case "switch":
 		var s Switch
 		if json.Unmarshal([]byte(value), &s) == nil { // a power cut may have left it empty
@@ -232,6 +241,19 @@ func (f *Facts) addWeb(key, value string, words []string) {
 			f.Releases[len(f.Releases)-1].Origin = s.Trees[0].Origin
 		}
 	}
+}
+
+// isLeaving reports whether an agent's status has a drain. The status is empty if the agent does not answer.
+func isLeaving(status string) bool {
+	type part struct {
+		Name   string
+		Status struct{ Leaving bool }
+	}
+
+	var s struct{ Parts []part }
+	_ = json.Unmarshal([]byte(status), &s) // other parts have other types, which it skips
+
+	return slices.ContainsFunc(s.Parts, func(p part) bool { return p.Name == "directors" && p.Status.Leaving })
 }
 
 func (d *Database) add(key, value string) {

@@ -35,6 +35,9 @@ command -v drover | each command
 [ -e /var/lib/drover-cluster/identity.json ] && echo member
 sed -n 's/^[[:space:]]*origin[[:space:]]/origin /p' /etc/drover/drover.conf | head -n 1
 [ -d "$state" ] && echo begun
+[ -e /etc/drover/drover.conf.removed ] && echo removed
+[ "$(systemctl show --property ActiveState --value drover-console)" = inactive ] && echo consolestopped
+[ -e "$state/drained" ] || printf 'agent %s\n' "$(timeout 10 drover agent status --json | tr -d '\n')"
 grep -qs '^# serve ' "$state"/undo/*[0-9] && echo releasing
 each switch <"$state/undo/switch.json"
 for note in /usr/local/share/drover/health/absent/*; do

@@ -1,7 +1,7 @@
 # Has the functions that fetch an app's first page, which is at $url and may have a status up to $worst. $self is this
 # machine's address, $plain the one at which port 80 serves pages, and $health the name of the page for health checks.
 : "${vip?}" "${vip6?}" "${self?}" "${plain?}" "${health?}" "${https?}" "${from?}"
-: "${app?}" "${host?}" "${url?}" "${worst?}"
+: "${app?}" "${host?}" "${url?}" "${worst?}" "${maintenance?}"
 
 # fetch ADDRESS URL [OPTION...] asks ADDRESS for the URL. The kernel picks the source, as it does for the site's programs,
 # unless $from names one.
@@ -18,6 +18,8 @@ fetch() {
 page() {
     answer=$(fetch "$@" "$url/" -o /dev/null -w '%{http_code} %{size_download} %{redirect_url}')
     status=${answer%% *}
+    if [ "$status" = 503 ] && [ -e "$maintenance" ]; then return; fi
+
     [ "$status" -le "$worst" ] || { echo "$url/ at $1 answers with the status $status."; exit 1; }
     if printf '%s\n' "${good:-}" | grep -qxF "$host" && ! is_good; then
         echo "$url/ at $1 had a page, but answers with the status $status$([ "$status" != 200 ] || echo ' and no text')."
