@@ -68,6 +68,11 @@ func (r *Repository) WriteSpooled(ctx context.Context, name, folder string, fill
 	return h.file(name), r.Put(ctx, name, io.TeeReader(io.NewSectionReader(spool, 0, h.size), upload(h.size)))
 }
 
+// WouldEncrypt reports whether a file is plain, although new files are encrypted.
+func (r *Repository) WouldEncrypt(f File) bool {
+	return len(r.Recipients) > 0 && !strings.HasSuffix(f.Name, ".age")
+}
+
 func (r *Repository) fullName(name string) string {
 	if len(r.Recipients) > 0 {
 		return name + ".zst.age"

@@ -148,6 +148,11 @@ func (l *Log) ship(ctx context.Context, r *archive.Repository, path string, size
 		l.Until = old.Until
 	}
 
+	// A copy of the repository may take only encrypted files, and a log is of no use without its first pieces.
+	if slices.ContainsFunc(old.Pieces, func(p Piece) bool { return r.WouldEncrypt(p.File) }) {
+		old.Pieces = nil
+	}
+
 	// Crash recovery may have cut transactions off the log.
 	l.Pieces = slices.DeleteFunc(slices.Clone(old.Pieces), func(p Piece) bool { return p.End > size })
 	if l.size() < size {
