@@ -24,10 +24,12 @@ type Options struct {
 	Program  Program
 	Untested bool // go on with a system that deploy is not tested on
 	Revert   bool // go on with a file that is older than the applied one
+	GoLive   bool // end the hold of a restored site
 	ReadOnly bool // Apply won't be called, so the machines are not locked
 	Waiting  func(machine string)
 	Report   func(plan.Event)
 
+	restore  *recipe.Restore
 	releases bool // the run can take over from a killed release
 	switches bool // it is a release or a rollback, so one machine may be absent
 }
@@ -51,8 +53,10 @@ type Run struct {
 	switching         survey.Switch
 	work, pages, last plan.Plan // a failure in the last undoes nothing
 	applies           bool      // it makes the machines what the file says, and records that
-	storesFile        bool      // it records only the file
-	missed            error     // the machines that a removal has not reached
+	fetch             plan.Plan // the start of work, which restores the data
+	goesLive          bool
+	storesFile        bool  // it records only the file
+	missed            error // the machines that a removal has not reached
 	engine            *plan.Engine
 	unlocks           []func()
 }
@@ -87,7 +91,13 @@ func Prepare(ctx context.Context, d *host.Dialer, s site.Site, o Options) (r *Ru
 
 	r.checkAge(o.Revert)
 	r.Findings = append(r.Findings, r.warnings()...)
-	r.checkFolder()
+	r.checkHold(o)
+
+	restores := r.applied() == nil && (o.restore != nil || r.restored() != nil)
+	if !restores { // a backup has the apps' files
+		r.checkFolder()
+	}
+
 	install, upgrade := r.installTasks(sources, o.Program)
 
 	if r.stopped() {
@@ -97,6 +107,13 @@ func Prepare(ctx context.Context, d *host.Dialer, s site.Site, o Options) (r *Ru
 	r.leaving = findLeaving(ctx, d, r.Site, r.before, r.Facts)
 	if err := r.makePlan(install, upgrade); err != nil {
 		return r, err
+	}
+
+	if o.restore != nil {
+		r.planRestore(*o.restore)
+	}
+	if r.goesLive {
+		r.work = append(r.work, recipe.GoLive(r.Site))
 	}
 
 	r.Closing = r.addresses()
@@ -297,6 +314,10 @@ func (r *Run) addresses() []string {
 	if len(r.leaving) > 0 {
 		lines = append(lines, "Secrets   a removed machine knows them; run: drover deploy rotate")
 	}
+	if r.Facts.OnHold() {
+		lines = append(lines, "On hold   jobs, mail, alerts and the backups' copy. To start them, run:", "          "+goLiveCommand)
+	}
+
 	return lines
 }
 

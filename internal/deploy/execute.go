@@ -47,6 +47,12 @@ func (r *Run) Apply(ctx context.Context) (err error) {
 
 // setUp runs all tasks, not only the tasks in Needed: a task may need to run again after another has.
 func (r *Run) setUp(ctx context.Context) error {
+	if r.fetch != nil {
+		if err := r.fetchData(ctx); err != nil {
+			return err
+		}
+	}
+
 	if err := r.record(ctx, "pending"); err != nil {
 		return err
 	}

@@ -154,6 +154,9 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 	case c.err != nil:
 		s.problem("%s does not answer: %v", c.Name, c.err)
 		return
+	case f.Applied == nil && f.OnHold:
+		s.problem("A restore has not ended. If none is working, run drover deploy restore again.")
+		return
 	case f.Applied == nil && f.Removed:
 		s.problem("The site was removed from %s. Reinstall that machine before you deploy to it again.", c.Name)
 		return
@@ -166,12 +169,7 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 		addOnce(&s.Notices, notApplied)
 	}
 
-	if c.Has(site.Web) && len(s.Jobs) > 0 && !slices.Contains(f.Units, "cron") {
-		s.problem("cron does not run on %s: run drover deploy apply.", c.Name)
-	}
-	if f.Applied.SendsMail(c.Machine) && !slices.Contains(f.Units, "drover-mail") {
-		s.problem("%s can't send mail, because drover-mail does not run: run drover deploy apply.", c.Name)
-	}
+	s.addUnits(c)
 	if c.Has(site.Database) {
 		m.Database = roleOf(f.Database)
 		s.addDatabaseGrowth(c)
@@ -200,6 +198,22 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 	}
 
 	s.addBackup(c, newest)
+}
+
+// addUnits adds a problem for each service of the site's file that does not run.
+func (s *Status) addUnits(c *contact) {
+	f := c.facts
+	if f.OnHold {
+		s.problem("Jobs, mail, alerts and the backups' copy are on hold since the restore. To start them, run: " + goLiveCommand)
+		return
+	}
+
+	if c.Has(site.Web) && len(s.Jobs) > 0 && !slices.Contains(f.Units, "cron") {
+		s.problem("cron does not run on %s: run drover deploy apply.", c.Name)
+	}
+	if f.Applied.SendsMail(c.Machine) && !slices.Contains(f.Units, "drover-mail") {
+		s.problem("%s can't send mail, because drover-mail does not run: run drover deploy apply.", c.Name)
+	}
 }
 
 // newestBackup returns the time of the newest backup in a list in JSON. It is zero if the list has none, or is no JSON.

@@ -38,9 +38,10 @@ a server does not serve afterwards, it takes the changed settings back.`,
 
 	f.addFlags(cmd)
 	f.addRevertFlag(cmd)
+	f.addUntestedFlag(cmd)
 	cmd.Flags().BoolVar(&f.check, "check", false, "a dry run that exits with 1 if the machines differ from the file")
 	cmd.Flags().BoolVar(&f.print, "print", false, "print the commands instead of running them")
-	cmd.Flags().BoolVar(&f.untested, "untested", false, "go on with a system that has apt, but is not Debian 12 or 13")
+	cmd.Flags().BoolVar(&f.goLive, "go-live", false, "start the jobs, mail, alerts and copy of a restored site")
 
 	return cmd
 }

@@ -24,7 +24,7 @@ import (
 type change struct {
 	*deployFlags
 	yes, dryRun, check, print, untested bool
-	verbose, revert                     bool
+	verbose, revert, goLive             bool
 	destroys                            bool // it needs an answer or --yes even without a terminal
 }
 
@@ -62,6 +62,10 @@ func (f *change) addFlags(cmd *cobra.Command) {
 
 func (f *change) addRevertFlag(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.revert, "revert", false, "go on although the file is older than the applied one")
+}
+
+func (f *change) addUntestedFlag(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&f.untested, "untested", false, "go on with a system that has apt, but is not Debian 12 or 13")
 }
 
 // isBrief reports whether the run is for a person who wants only what needs attention. A line that is redrawn then
@@ -123,6 +127,7 @@ func (f *change) run(
 		Program:  runningProgram(),
 		Untested: f.untested,
 		Revert:   f.revert,
+		GoLive:   f.goLive,
 		ReadOnly: planOnly,
 		Waiting:  func(machine string) { _ = p.Printf("Waiting for a task of an earlier run on %s.\n", machine) },
 		Report: func(e plan.Event) {

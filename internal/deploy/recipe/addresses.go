@@ -69,13 +69,15 @@ func Addresses(s site.Site, facts survey.Machines) []string {
 		return lines
 	}
 
-	switch s.App {
-	case site.WordPress:
+	switch {
+	case r.isRestored(r.origin):
+		lines = append(lines, r.restoredLines()...)
+	case s.App == site.WordPress:
 		add("WordPress", "%s/wp-admin/", r.URL())
 		add("", "user admin; the password is in %s on %s", passwordFile, r.origin.Name)
-	case site.Folder:
+	case s.App == site.Folder:
 		add("Database", "its address and password are in %s", apps[s.App].settings)
-	case site.Existing:
+	case s.App == site.Existing:
 		add("Saved", "what deploy has changed on %s is in %s", r.origin.Name, savedFolder)
 	}
 

@@ -19,7 +19,8 @@ func (r *recipe) FirstOrigin() string {
 		return prefer(r.Web, func(m site.Machine) bool { return r.isOld(m) && m.Name == named },
 			func(m site.Machine) bool { return r.isOld(m) && m.Address == r.From }, r.isOld).Name
 	}
-	return prefer(r.Web, func(m site.Machine) bool { return r.App == site.Existing && m.Address == r.From }).Name
+
+	return prefer(r.Web, r.isSource, r.isRestored).Name
 }
 
 // isFresh reports whether no complete run has had the app.
@@ -33,6 +34,10 @@ func (r *recipe) isFresh(a app) bool {
 // installApps creates the files and the database of each new app. After that they are the user's,
 // and no run touches them.
 func (r *recipe) installApps() (phases plan.Plan) {
+	if r.isRestored(r.origin) {
+		return r.admitRestoredApps()
+	}
+
 	origin := site.Machine{Name: r.FirstOrigin()}
 	for _, a := range r.Apps {
 		if a.Kind == site.Existing || !r.isFresh(a) {

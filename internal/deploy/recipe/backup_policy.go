@@ -4,17 +4,18 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/url"
-	"path"
 	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 const (
 	identityFile = "/etc/drover/backup.age"
+	copyScript   = "/usr/local/share/drover/copy-backups"
 	// CopyUnit is the service and timer that copy the backups to their second place.
 	CopyUnit = wire.CopyUnit
 )
@@ -43,15 +44,31 @@ func (r *recipe) backupKeys() plan.Plan {
 	})}}
 }
 
-// CopyTarget returns rsync's arguments for the second place. Each store has a subfolder, so a new
-// and empty one erases nothing.
-func (r *recipe) CopyTarget(m site.Machine) string {
-	place, _ := url.Parse(r.BackupCopy) // site.Read has checked it
-	folder := fmt.Sprintf("%s-%.4x", m.Name, sha256.Sum256([]byte(r.facts[m.Name].ID)))
-	if place.Scheme == "" {
-		return path.Join(r.BackupCopy, folder)
+// CopyCommand returns the command that copies the backups, as a unit has it. Each store has a subfolder, so a new and empty
+// one erases nothing.
+func (r *recipe) CopyCommand(m site.Machine) string {
+	contents := "all"
+	if r.KeyFile != "" {
+		contents = "encrypted"
 	}
 
+	folder := fmt.Sprintf("%s-%.4x", m.Name, sha256.Sum256([]byte(r.facts[m.Name].ID)))
+	return shell.Quote(append([]string{copyScript, contents}, rsyncPlace(r.BackupCopy, folder)...)...)
+}
+
+// rsyncPlace returns rsync's arguments for a name below a place that site.ParsePlace has checked.
+func rsyncPlace(text, name string) []string {
+	place, _ := url.Parse(text)
+	target := strings.TrimSuffix(place.Path, "/") + "/" + strings.TrimPrefix(name, "/")
+	if place.Scheme == "" {
+		return []string{target}
+	}
+
+	return []string{"--rsh", sshTo(place), place.Hostname() + ":" + target}
+}
+
+// sshTo returns the command that logs in to a place's host, without the host.
+func sshTo(place *url.URL) string {
 	ssh := "ssh -o BatchMode=yes -o ConnectTimeout=30"
 	if place.Port() != "" {
 		ssh += " -p " + place.Port()
@@ -60,11 +77,8 @@ func (r *recipe) CopyTarget(m site.Machine) string {
 		ssh += " -l " + place.User.Username()
 	}
 
-	return fmt.Sprintf("%s:%s --rsh %q", place.Hostname(), path.Join(place.Path, folder), ssh)
+	return ssh
 }
-
-// CopyStamp returns the file that has the time of the last complete copy.
-func (*recipe) CopyStamp() string { return wire.CopyStamp }
 
 func (r *recipe) copiesBackups(m site.Machine) bool { return r.BackupCopy != "" && m.Has(site.Backup) }
 
@@ -74,12 +88,23 @@ func (r *recipe) backupCopy() plan.Plan {
 	phase := plan.Phase{Title: "Copy the backups", Undoable: r.undoable}
 	for _, m := range r.Machines {
 		wanted := r.copiesBackups(m)
-		phase.Tasks = append(phase.Tasks, on(m, optional("the copy's service", wanted, plan.Task{File: &plan.File{
+		script := &plan.File{
+			Path:    copyScript,
+			Mode:    0o755,
+			Content: scriptHeader + vars{"repository": storeFolder, "stamp": wire.CopyStamp}.script("copy.sh"),
+		}
+		service := &plan.File{
 			Path:    wire.CopyService,
 			Content: r.render("copy.service", m),
 			Gone:    reload + "systemctl reset-failed " + CopyUnit + " || true\n",
 			Then:    reload + "systemctl start " + CopyUnit + " || { journalctl -n 8 -o cat -u " + CopyUnit + "; exit 1; }\n",
-		}}), optional("the copy's timer", wanted, ownUnit(CopyUnit+".timer", r.render("copy.timer", m))))...)
+		}
+
+		phase.Tasks = append(phase.Tasks, on(m,
+			optional("the copy's script", wanted, plan.Task{File: script}),
+			optional("the copy's service", wanted, plan.Task{File: service}),
+			optional("the copy's timer", wanted, ownUnit(CopyUnit+".timer", r.render("copy.timer", m))),
+		)...)
 	}
 
 	return plan.Plan{phase}

@@ -63,7 +63,7 @@ func (r *recipe) catchUpText(m site.Machine) string {
 		"state":         plan.State,
 	}
 
-	return "#!/bin/sh\n# Written by drover deploy, from site.conf.\n" + reload + "\n" + v.script("catch-up.sh")
+	return scriptHeader + reload + "\n" + v.script("catch-up.sh")
 }
 
 // awaitCatchUp returns the phase in which each server that is behind gets the current releases. The directors keep a

@@ -88,7 +88,7 @@ func (r *recipe) checkLeaving(c Change) error {
 			case l.Answers:
 				return fmt.Errorf("%s is the last machine with the role %s: add its successor and apply, before you delete its line", l.Name, role)
 			default:
-				return fmt.Errorf("%s was the last machine with the role %s: see docs/guide/lamp.md#bring-back-a-lost-site", l.Name, role)
+				return fmt.Errorf("%s was the last machine with the role %s: see docs/guide/bad-day.md#all-machines-are-lost", l.Name, role)
 			}
 		}
 	}

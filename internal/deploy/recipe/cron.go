@@ -27,7 +27,7 @@ func asApp(command string) string {
 // jobsScript returns the script that cron runs with a job's name.
 func (r *recipe) jobsScript() string {
 	var text strings.Builder
-	text.WriteString("#!/bin/sh\n# Written by drover deploy, from site.conf.\nrun_job() {\n    case $1 in\n")
+	text.WriteString(scriptHeader + "run_job() {\n    case $1 in\n")
 
 	for _, a := range r.Apps {
 		for _, job := range a.Jobs {

@@ -89,6 +89,8 @@ func (r *recipe) database() plan.Plan {
 	old := plan.Phase{Title: "Set up the database", Rolling: true}
 	if r.isSource(r.primary) {
 		old.Tasks = on(r.primary, r.convertTables())
+	}
+	if r.isSource(r.primary) || r.isRestored(r.primary) {
 		flags += " --yes"
 	}
 

@@ -125,7 +125,7 @@ func (r *recipe) findApps() []app {
 
 // findReleases returns what the origin of an app's releases has. If that is gone, the newest copy counts.
 func (r *recipe) findReleases(name string) (best survey.Releases) {
-	for _, m := range only(r.FileServers, r.isOld) {
+	for _, m := range slices.Concat(only(r.FileServers, r.isOld), only(r.FileServers, r.isRestored)) {
 		for _, found := range r.facts[m.Name].Releases {
 			switch {
 			case found.App != name:

@@ -193,6 +193,13 @@ func TestOutlines(t *testing.T) {
 			must.NoError(t, err)
 			return outline(t, slices.Concat(x.Begin(survey.Switch{From: 5, To: 4}), x.Switch(4, nil), x.FreeCache()), host)
 		}},
+		"restore": {site.Nginx, "", func(t *testing.T, _ *scene) string {
+			s := newScene(site.WordPress, 2)
+			s.withAllLines()
+			s.restored()
+
+			return outline(t, RestoreData(s.Site, s.facts, Restore{From: s.BackupCopy})) + change(t, s, "drover.conf")
+		}},
 		"upkeep": {site.Apache, "", func(t *testing.T, s *scene) string {
 			remove, remains := Remove(s.Site, s.facts, s.Machines)
 			return outline(t, slices.Concat(Reboot(s.Site, s.facts, s.Machines[:1], nil), Rotate(s.Site, s.facts, Rotation{Salts: true}), TestAlerts(s.Site), remove)) + strings.Join(remains, "\n") + "\n"

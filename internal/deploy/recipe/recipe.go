@@ -21,6 +21,7 @@ func Build(s site.Site, facts survey.Machines) (plan.Plan, error) {
 	}
 
 	return compact(
+		r.hold(),
 		r.packages(),
 		r.clocks(),
 		r.moveMembers(),
@@ -85,6 +86,10 @@ type recipe struct {
 }
 
 func newRecipe(s site.Site, facts survey.Machines) *recipe {
+	if facts.OnHold() {
+		s = quiet(s)
+	}
+
 	r := &recipe{
 		Site:      s,
 		facts:     facts,
@@ -98,6 +103,9 @@ func newRecipe(s site.Site, facts survey.Machines) *recipe {
 		r.undoable = !slices.ContainsFunc(s.Machines, r.hasMoved)
 		r.former = *facts[prefer(s.Machines, r.isOld).Name].Applied
 	}
+	if facts.OnHold() {
+		r.former = quiet(r.former)
+	}
 
 	if s.App == site.None {
 		r.Databases = nil
@@ -110,9 +118,9 @@ func newRecipe(s site.Site, facts survey.Machines) *recipe {
 		}
 	}
 
-	r.origin = prefer(r.Web, r.isSource, r.isOld)
+	r.origin = prefer(r.Web, r.isSource, r.isRestored, r.isOld)
 	stayed := func(m site.Machine) bool { return r.isPrimary(m) && !r.hasMoved(m) } // one that has moved may have been replaced
-	r.primary = prefer(r.Databases, stayed, r.isPrimary, r.isManaged, r.isSource)
+	r.primary = prefer(r.Databases, stayed, r.isPrimary, r.isRestored, r.isManaged, r.isSource)
 	r.Apps = r.findApps()
 
 	return r

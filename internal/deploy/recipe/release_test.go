@@ -128,10 +128,10 @@ func TestCopyTarget(t *testing.T) {
 	s := newScene(site.Shop, 2)
 	for place, want := range map[string]string{
 		"/mnt/":              "/mnt/rs2-e3b0c442",
-		"ssh://b@host:2/srv": `host:/srv/rs2-e3b0c442 --rsh "ssh -o BatchMode=yes -o ConnectTimeout=30 -p 2 -l b"`,
+		"ssh://b@host:2/srv": "--rsh 'ssh -o BatchMode=yes -o ConnectTimeout=30 -p 2 -l b' host:/srv/rs2-e3b0c442",
 	} {
 		s.BackupCopy = place
-		if got := newRecipe(s.Site, s.facts).CopyTarget(s.Machines[1]); got != want {
+		if got := newRecipe(s.Site, s.facts).CopyCommand(s.Machines[1]); got != copyScript+" all "+want {
 			t.Errorf("got %s, want %s", got, want)
 		}
 	}

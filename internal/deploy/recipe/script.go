@@ -17,6 +17,9 @@ import (
 //go:embed scripts
 var scriptFiles embed.FS
 
+// scriptHeader begins a script that stays on a machine.
+const scriptHeader = "#!/bin/sh\n# Written by drover deploy, from site.conf.\n"
+
 // scripts returns the text of the named files, one after the other.
 func scripts(names ...string) string {
 	var text strings.Builder

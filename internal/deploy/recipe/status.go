@@ -3,6 +3,7 @@ package recipe
 import (
 	"fmt"
 
+	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
 )
@@ -22,7 +23,7 @@ func ProblemsScript(s site.Site, facts survey.Machines, m site.Machine, switchin
 	if r.copiesBackups(m) {
 		expect("systemctl --quiet is-active "+CopyUnit+".timer", "the timer that copies the backups is stopped: run drover deploy apply.")
 		// A unit whose mount is missing does not count as failed.
-		expect("! systemctl --quiet is-failed "+CopyUnit+" && find "+r.CopyStamp()+" -mmin -180 2>/dev/null | grep -q .",
+		expect("! systemctl --quiet is-failed "+CopyUnit+" && find "+wire.CopyStamp+" -mmin -180 2>/dev/null | grep -q .",
 			"the backups don't reach %s: see drover deploy logs drover.", r.BackupCopy)
 	}
 

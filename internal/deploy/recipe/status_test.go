@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/drover-lvs/drover/internal/agent/wire"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 )
 
@@ -19,7 +20,7 @@ func TestProblemsScript(t *testing.T) {
 	m := s.Machines[1]
 
 	host := r.virtualHost(m).File
-	script := strings.NewReplacer(host.Path, "host", r.CopyStamp(), "stamp").Replace(ProblemsScript(s.Site, s.facts, m, false))
+	script := strings.NewReplacer(host.Path, "host", wire.CopyStamp, "stamp").Replace(ProblemsScript(s.Site, s.facts, m, false))
 	const healthy = `touch stamp is-active; code=200; curl() { echo "$code 5 "; }; systemctl() { [ -e $2 ]; }; `
 	for fault, want := range map[string]string{
 		"touch -d '-2 hours' stamp":            "^$",

@@ -77,7 +77,7 @@ func (r *recipe) folders(m site.Machine) []plan.Task {
 	switch {
 	case r.isSource(m):
 		first = r.inspectSource()
-	case r.isOld(m):
+	case r.isOld(m) || r.isRestored(m):
 		first.Guard = ""
 		for _, t := range own {
 			first.Done += "[ -d " + quote(t.Path) + " ]\n"

@@ -38,7 +38,7 @@ var backupKeyword = keyword.Block("backup", "{ ... }", "the backups' schedule, r
 		return &b.KeyFile
 	}),
 	value("copy", "PLACE", "an existing /FOLDER or ssh://USER@HOST:PORT/FOLDER. Each hour, root on the machine with the role backup "+
-		"mirrors the repository into a subfolder there, with rsync. drover deploy status shows a failed copy, but no alert does",
+		"mirrors the repository into a subfolder there, with rsync. With a key_file, only encrypted contents go there. drover deploy restore reads it",
 		parseCopy, func(b *BackupPolicy) *string { return &b.BackupCopy }),
 }, func(s *Site, _ *keyword.Line) (*BackupPolicy, error) { return &s.BackupPolicy, nil }, nil)
 
@@ -67,11 +67,17 @@ func parseKeyFile(text string) (string, error) {
 }
 
 func parseCopy(text string) (string, error) {
-	if withPassword.MatchString(text) {
-		return "", errPassword
-	}
 	if strings.HasPrefix(path.Clean(text)+"/", "/srv/backups/") {
 		return "", errors.New("that is where the backups are: expected another disk or machine")
+	}
+
+	return ParsePlace(text)
+}
+
+// ParsePlace parses a place that rsync reaches from a machine.
+func ParsePlace(text string) (string, error) {
+	if withPassword.MatchString(text) {
+		return "", errPassword
 	}
 
 	return matching(`(ssh://(\w[\w.-]*@)?`+hostAndPort+`)?/[\w./-]+`, "/FOLDER or ssh://USER@HOST/FOLDER, without blanks")(text)

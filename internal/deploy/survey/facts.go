@@ -75,6 +75,9 @@ type Facts struct {
 	AppliedAt time.Time
 	// AppliedFile is the site's file of that run, or nil. Drover 0.4.0 has stored none.
 	AppliedFile *site.AppliedFile
+	// Restored is set on the machine to which a restore has brought the data. OnHold is set on all, until the site goes live.
+	Restored *Restored
+	OnHold   bool
 	// Pending is the site of a run that has not ended, with the machines that it was about to remove; or nil.
 	Pending *site.Site
 }

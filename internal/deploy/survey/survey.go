@@ -141,6 +141,10 @@ func parse(text string) (Facts, error) {
 			f.Pending, err = site.ParseRecord(value)
 		case "file":
 			f.AppliedFile, err = site.ParseAppliedFile(value)
+		case "restored":
+			err = json.Unmarshal([]byte(value), &f.Restored)
+		case "onhold":
+			f.OnHold = true
 		case "appliedat":
 			f.AppliedAt = unixTime(value)
 		case "recipient":

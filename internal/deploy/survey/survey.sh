@@ -35,6 +35,7 @@ command -v drover | each command
 [ -e /var/lib/drover-cluster/identity.json ] && echo member
 sed -n 's/^[[:space:]]*origin[[:space:]]/origin /p' /etc/drover/drover.conf | head -n 1
 [ -d "$state" ] && echo begun
+[ -e "$state/on-hold" ] && echo onhold
 [ -e /etc/drover/drover.conf.removed ] && echo removed
 [ "$(systemctl show --property ActiveState --value drover-console)" = inactive ] && echo consolestopped
 [ -e "$state/drained" ] || printf 'agent %s\n' "$(timeout 10 drover agent status --json | tr -d '\n')"
@@ -46,7 +47,7 @@ done
 find /usr/local/share/drover/health/caught-up -type f -printf 'caughtup %f\n'
 [ -f "$state/applied.json" ] && echo "appliedat $(date -r "$state/applied.json" +%s)"
 sed -n 's/^[[:space:]]*recipient[[:space:]]/recipient /p' /etc/drover/drover.conf | head -n 1
-for record in applied pending installed file; do
+for record in applied pending installed file restored; do
   [ -f "$state/$record.json" ] && printf '%s\n' "$record $(tr -d '\n' <"$state/$record.json")"
 done
 ssh-keygen -y -P '' -f /var/lib/drover-agent/files/id_ed25519 | cut -d ' ' -f 1,2 | each fileskey
