@@ -5,9 +5,7 @@ package lamp
 import (
 	"fmt"
 	"net/http"
-	"os"
 	"os/exec"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -25,9 +23,7 @@ grep drover-files .ssh/authorized_keys`
 
 // TestSoakDeployFirstMonth types the guide's page while visitors post, and looks at what each block has done.
 func TestSoakDeployFirstMonth(t *testing.T) {
-	page, err := os.ReadFile("../../docs/guide/first-month.md")
-	must.NoError(t, err)
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(page), -1)
+	blocks := blocksOf(t, "first-month.md")
 	keygen, err := exec.LookPath("age-keygen")
 	must.NoError(t, err)
 
@@ -42,7 +38,7 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	visitors := startPosting(t, s)
 	next := func(pattern string) {
 		t.Helper()
-		block := blocks[0][1]
+		block := blocks[0]
 		blocks = blocks[1:]
 		expectText(t, deploy(t, s, block), pattern)
 		visitors.expectNoFailure(block)

@@ -153,17 +153,20 @@ func (p *posters) expectNoFailure(during string) {
 	}
 }
 
+// acknowledged returns the titles of the posts so far.
+func (p *posters) acknowledged() []string {
+	p.results.Lock()
+	defer p.results.Unlock()
+
+	p.t.Logf("%d requests and %d posts so far", p.requests, len(p.posted))
+	return slices.Clone(p.posted)
+}
+
 // expectNothingLost checks that each server has every post that was acknowledged, with its upload.
 func (p *posters) expectNothingLost(nodes ...string) {
 	p.t.Helper()
 
-	p.results.Lock()
-	posted := slices.Clone(p.posted)
-	requests := p.requests
-	p.results.Unlock()
-
-	p.t.Logf("%d requests and %d posts so far", requests, len(posted))
-
+	posted := p.acknowledged()
 	for _, node := range nodes {
 		for i, list := range []string{`mariadb -Ne "SELECT post_title FROM blog.wp_posts"`, "ls /var/www/blog/wp-content/uploads"} {
 			must.NoError(p.t, lamp.Await(p.t.Context(), func() error {

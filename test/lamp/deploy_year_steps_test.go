@@ -31,6 +31,10 @@ var yearStepKinds = slices.Concat(
 		{"an edit that fails", false, (*year).editBadly},
 		{"a release", false, (*year).release},
 		{"a release that fails", false, (*year).releaseBadly},
+		{"an interrupted release", false, (*year).interruptRelease},
+		{"an interrupted rollback", false, (*year).interruptRollback},
+		{"a switch without one machine", true, (*year).switchWithoutOne},
+		{"a second owner", false, (*year).secondOwner},
 	}, 2),
 	[]yearStep{
 		{"a killed release", false, (*year).killRelease},
@@ -94,16 +98,16 @@ func (y *year) editBadly() {
 	run(y.T, y.site, lab.Client, y.write("")+"drover deploy apply --check")
 }
 
-// kill runs a command, and kills it with its ssh processes a moment after some of its tasks.
-func (y *year) kill(command string, tasks int) {
-	deploy(y.T, y.site, fmt.Sprintf(`%sset -m
+// kill runs a command, and signals it with its ssh processes a moment after some of its tasks. It returns the screen.
+func (y *year) kill(signal, command string, tasks int) string {
+	return deploy(y.T, y.site, fmt.Sprintf(`%sset -m
 : >log
 %s >log 2>&1 </dev/null &
 until [ $(grep -c '^  done' log) -ge %d ] || grep -q '^Restore a backup' log || ! kill -0 $! 2>/dev/null; do sleep 0.05; done
 sleep 0.%02d
-kill -KILL -- -$! 2>/dev/null || true
+kill -%s -- -$! 2>/dev/null || true
 wait
-cat log`, y.write(""), command, y.random.IntN(tasks), y.random.IntN(50)))
+cat log`, y.write(""), command, y.random.IntN(tasks), y.random.IntN(50), signal))
 }
 
 // killApply has the owner go on with the edit, or give it up.
@@ -116,11 +120,14 @@ func (y *year) killApply() {
 		y.edit()
 	}
 
-	y.kill("drover deploy apply", pick(y, 6, 15, 40))
+	y.kill("KILL", "drover deploy apply", pick(y, 6, 15, 40))
 }
 
 // releaseBlog has none of the files that only a browser needs, because each apply restores five releases.
 const releaseBlog = "drover deploy release blog --drop-files"
+
+// releaseTasks is how many changes a release has on three servers.
+const releaseTasks = 15
 
 // newCode returns a version, after it has put that into the owner's folder. more is PHP for each page.
 func (y *year) newCode(more string) string {
@@ -167,7 +174,7 @@ func (y *year) releaseBadly() {
 // killRelease accepts either release, if all servers have the same after an apply.
 func (y *year) killRelease() {
 	version := y.newCode("")
-	y.kill(releaseBlog, 9)
+	y.kill("KILL", releaseBlog, releaseTasks)
 	y.apply()
 	if strings.Contains(run(y.T, y.site, lab.Client, "drover deploy run -- cat version.php"), version) {
 		y.released(version)
@@ -194,7 +201,7 @@ func (y *year) changeByHand() {
 		[2]string{written, "rm %s"},
 		[2]string{written, "echo >>%s"},
 		[2]string{"find /etc/apache2/*-enabled /etc/php -name '*drover*' -o -name rewrite.load -o -name '*-mysqli.ini'", "rm %s; systemctl reload apache2 || true"},
-		[2]string{`for unit in drover{,-agent,-console,-proxy} apache2 mariadb; do if systemctl -q is-active $unit; then echo $unit; fi; done`, "systemctl " + pick(y, "stop", "disable", "disable --now") + " %s"},
+		[2]string{`for unit in drover{,-agent,-proxy} apache2 mariadb; do if systemctl -q is-active $unit; then echo $unit; fi; done`, "systemctl " + pick(y, "stop", "disable", "disable --now") + " %s"},
 		[2]string{"echo php8.2-curl", "apt-get -qq remove %s"},
 		[2]string{"grep -o 'drover-files:.*' .ssh/authorized_keys", "sed -i /%s/d .ssh/authorized_keys"},
 	)

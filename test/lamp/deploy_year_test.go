@@ -39,15 +39,15 @@ type year struct {
 	spent    bool              // rs4 has been in the site
 }
 
-// TestSoakDeployYear draws what happens to a site of 0.3.0 while visitors post. After each step and one more apply, the
+// TestSoakDeployYear draws what happens to a site of 0.4.0 while visitors post. After each step and one more apply, the
 // machines are what the file says, and no post is lost. Only a fault may fail a request.
 func TestSoakDeployYear(t *testing.T) {
-	old := release.Program(t, release.V030)
+	old := release.Program(t, release.V040)
 	s := bareMachines(t, "year", 4, debian.Bookworm, true)
 	defer logsOnFailure(t, s)
 	copyFolder(t, s, lab.Client, old)
 	deploy(t, s, "PATH="+shell.Quote(filepath.Dir(old))+":$PATH\n"+twoCommands("--app wordpress --domain blog.example.test", 3))
-	expectText(t, run(t, s, "rs3", "drover version"), `0\.3\.0`)
+	expectText(t, run(t, s, "rs3", "drover version"), `0\.4\.0`)
 	run(t, s, "rs1", statePage)
 	visitors := startPosting(t, s)
 	startReceivers(t, s)
@@ -90,9 +90,10 @@ echo '<?php fail();' >broken/index.php
 echo http://` + ownerAddress + `/hook >hook
 echo http://` + ownerAddress + `/gone >gone`
 
-// statePage shows what PHP runs with.
+// statePage adds a page that shows what PHP runs with, and one that names the server and its code.
 const statePage = `echo '<?php echo join(" ", [require __DIR__ . "/version.php", ini_get("memory_limit"), ini_get("upload_max_filesize"),
-    $_SERVER["HTTPS"] ?? "off", ...array_filter(["bcmath", "gmp", "curl"], "extension_loaded")]);' >/var/www/blog/state.php`
+    $_SERVER["HTTPS"] ?? "off", ...array_filter(["bcmath", "gmp", "curl"], "extension_loaded")]);' >/var/www/blog/state.php
+echo '<?php echo gethostname(), " serves ", require __DIR__ . "/version.php";' >/var/www/blog/which.php`
 
 func pick[T any](y *year, choices ...T) T { return choices[y.random.IntN(len(choices))] }
 
@@ -123,8 +124,13 @@ func (y *year) expectFailure(commands, pattern string) {
 	expectText(y.T, out, pattern)
 }
 
-// expectServed asks each server itself what it serves.
 func (y *year) expectServed() {
+	y.Helper()
+	y.expectServedBy(y.servers()...)
+}
+
+// expectServedBy asks each server itself what it serves.
+func (y *year) expectServedBy(nodes ...string) {
 	y.Helper()
 
 	want := []string{y.versions[len(y.versions)-1], cmp.Or(strings.TrimPrefix(y.lines["php"], "php memory_limit "), "128M"), "64M", "off"}
@@ -133,7 +139,7 @@ func (y *year) expectServed() {
 	}
 
 	want = append(append(want, slices.Compact(slices.Sorted(slices.Values(y.packages)))...), "curl")
-	for _, node := range y.servers() {
+	for _, node := range nodes {
 		client := webClient(y.site, y.site.Topology.Addr(node, lab.V4).String())
 		if got := bodyOf(client.Get(lamp.Blog + "/state.php")); got != strings.Join(want, " ") {
 			y.Fatalf("%s runs with %q, want %q", node, got, want)
@@ -163,7 +169,7 @@ func (y *year) expectAsTheFileSays() {
 		}
 
 		has := func(topic, text string) bool { return strings.Contains(y.lines[topic], text) }
-		runs(true, "apache2", "mariadb", "drover-agent")
+		runs(true, "apache2", "mariadb", "drover-agent", "logrotate.timer", "drover-catch-up.path")
 		runs(i < 2, "drover", "drover-console")
 		runs(has("https", "https"), "drover-proxy")
 		runs(i == 2 && has("backup", "copy"), "drover-backup-copy.timer")

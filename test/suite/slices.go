@@ -292,6 +292,7 @@ var siteSlices = []slice{
 	{name: "deploy-changes", tier: soakOnly, timeout: time.Hour, needs: machines, commands: run(lamp + "-run=^TestSoakDeployChanges$")},
 	{name: "deploy-replace", tier: soakOnly, timeout: 30 * time.Minute, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy(Pair|Replace)$")},
 	{name: "deploy-month", tier: soakOnly, timeout: 90 * time.Minute, needs: machines + " setup-test", commands: run(lamp + "-run=^TestSoakDeployFirstMonth$")},
+	{name: "deploy-bad-day", tier: soakOnly, timeout: 90 * time.Minute, needs: machines + " setup-test", commands: run(lamp + "-run=^TestSoakDeployBadDay$")},
 	{name: "deploy-servers", tier: soakOnly, timeout: 30 * time.Minute, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy.*Server$")},
 	{name: "deploy-year", tier: soakOnly, timeout: 6 * time.Hour, needs: machines, commands: run(lamp + "-run=^TestSoakDeployYear$ -seed=$SEED -steps=100")},
 

@@ -43,6 +43,7 @@ var pagesTestedElsewhere = map[string]string{
 	"deploy.md":      "test/lamp",
 	"files.md":       "test/files",
 	"first-month.md": "test/lamp",
+	"bad-day.md":     "test/lamp",
 	"installing.md":  "test/packages",
 	"ip_vs.md":       "test/ipvs",
 	"lamp.md":        "test/lamp",
