@@ -30,7 +30,6 @@ type Server = wire.FileServer
 type Tree struct {
 	replica.Rules
 	Receivers []string // empty: all servers
-	Releases  int
 }
 
 func (t *Tree) isOn(server string) bool {

@@ -153,7 +153,7 @@ func (s *sender) mustWait(o replica.Offer) (wait bool) {
 
 	switch o.Kind {
 	case disk.Gone:
-		wait = s.failed[currentLink] != "" && disk.Within(o.Path, releasesFolder)
+		wait = s.failed[replica.CurrentLink] != "" && disk.Within(o.Path, releasesFolder)
 		if s.tree.Merge { // a folder that is not empty would come back
 			for name := range s.failed {
 				wait = wait || disk.Within(name, o.Path)

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync/disk"
+	"github.com/drover-lvs/drover/internal/agent/filesync/replica"
 	"github.com/drover-lvs/drover/internal/agent/filesync/rsync"
 	"github.com/drover-lvs/drover/internal/text/progress"
 )
@@ -21,7 +22,6 @@ import (
 // like any other files.
 const (
 	releasesFolder    = "releases"
-	currentLink       = "current"
 	unfinishedRelease = "releases/.drover-release" // such names are never synced
 )
 
@@ -39,7 +39,7 @@ func (t *tree) currentRelease() string {
 	if t.Releases == 0 {
 		return ""
 	}
-	target, _ := os.Readlink(path.Join(t.Path, currentLink))
+	target, _ := os.Readlink(path.Join(t.Path, replica.CurrentLink))
 	_, name := path.Split(target)
 	return name
 }
@@ -58,7 +58,7 @@ func (t *tree) releases() (numbers []int, err error) {
 		return nil, err
 	}
 
-	for name, kind := range map[string]os.FileMode{currentLink: os.ModeSymlink, releasesFolder: os.ModeDir} {
+	for name, kind := range map[string]os.FileMode{replica.CurrentLink: os.ModeSymlink, releasesFolder: os.ModeDir} {
 		if info, err := os.Lstat(path.Join(t.Path, name)); err == nil && info.Mode().Type() != kind {
 			return nil, fmt.Errorf("%s is in the way: move it elsewhere", path.Join(t.Path, name))
 		}
@@ -206,7 +206,7 @@ func (t *tree) switchTo(ctx context.Context, r Released, meter *progress.Meter) 
 		Mtime: time.Now().UnixNano(),
 	}
 
-	if err := t.replica.Make(currentLink, link); err != nil {
+	if err := t.replica.Make(replica.CurrentLink, link); err != nil {
 		return r, fmt.Errorf("switch the link: %w", err)
 	}
 

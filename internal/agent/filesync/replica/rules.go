@@ -10,6 +10,9 @@ import (
 	"github.com/drover-lvs/drover/internal/text/glob"
 )
 
+// CurrentLink is the link to the current release, in a tree that has releases.
+const CurrentLink = "current"
+
 // Rules are the settings of a tree on one server.
 type Rules struct {
 	Name        string
@@ -20,6 +23,7 @@ type Rules struct {
 	Shared      bool   // every server deletes too; needs Merge
 	Keep        bool   // local changes stay until Heal is called
 	Failover    bool   // the origin moves by itself
+	Releases    int    // how many releases the tree keeps; 0: it has none
 	Exclude     []Pattern
 	MaxDelete   int // percent of the files, within an hour
 	FreeDeletes int // this many deletions are allowed whatever their share

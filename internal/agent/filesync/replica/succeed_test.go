@@ -42,6 +42,21 @@ func TestDeposedOriginKeepsItsFiles(t *testing.T) {
 	}
 }
 
+func TestDeposedOriginRescuesNoOldRelease(t *testing.T) {
+	a, b := pair(t, oneWay, "mkdir -p releases/{1,2}; echo 0 | tee releases/{1,2}/page; ln -s releases/1 current")
+	a.rules.Failover = true
+	a.rules.Releases = 5
+	a.run("echo unsent > releases/2/page")
+
+	must.NoError(t, b.Succeed(origin.Claim, 3))
+	b.run("ln -sfn releases/2 current; echo 2 > releases/2/page")
+	must.NoError(t, b.Drop("releases/1"))
+
+	must.NoError(t, a.Meet(b.sender()))
+	b.sync(a)
+	wantTrash(t, a.Replica, "overwritten releases/1/page", "overwritten current", "rescued releases/2/page")
+}
+
 func TestChangedCopyDoesNotSucceed(t *testing.T) {
 	old := server(t, "web1", "echo one > page")
 	next := server(t, "web2", "")

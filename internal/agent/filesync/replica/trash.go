@@ -30,10 +30,20 @@ func (r *Replica) trashFolder() string { return filepath.Join(r.rules.Work, "tra
 // reasonFor returns why the content of n goes to the trash when a peer's record o replaces it.
 func (v *visit) reasonFor(n *node, o Record) Reason {
 	reason := v.usualReason(n, o)
-	if v.rescues(reason) {
+	if v.rescues(reason) && !v.followsRelease(n, o, reason) {
 		return Rescued
 	}
 	return reason
+}
+
+// followsRelease reports whether the record o only moves the link to the current release, or drops an old release that
+// has no local change. A deposed origin loses nothing by either.
+func (v *visit) followsRelease(n *node, o Record, reason Reason) bool {
+	if v.rules.Releases == 0 || reason != Overwritten {
+		return false
+	}
+
+	return n.path == CurrentLink || o.Kind == disk.Gone && !v.driftsBelow(n)
 }
 
 func (v *visit) usualReason(n *node, o Record) Reason {
