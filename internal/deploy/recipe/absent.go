@@ -69,7 +69,7 @@ func (x *Releaser) fence(to int) plan.Plan {
 	return plan.Plan{
 		{Title: "Look for " + absent.Name, Tasks: confirm},
 		{Title: "Go on without " + absent.Name, Undoable: true, Tasks: tasks},
-		{Title: "Go on without " + absent.Name, Tasks: on(r.origin, r.moveOrigins("take over its files", absent, " --force"))},
+		{Title: "Move the files' origin", Tasks: on(r.origin, r.moveOrigins("take over from "+absent.Name, absent, " --force"))},
 	}
 }
 
