@@ -149,6 +149,10 @@ func (src source) writeTar(w io.Writer, payload string) error {
 	}
 
 	err := add(os.DirFS(filepath.Dir(src.path)), filepath.Base(src.path), payload)
+	if small := smallIpvsadm(src.path); small != "" {
+		err = cmp.Or(err, add(os.DirFS(filepath.Dir(small)), filepath.Base(small), "ipvsadm"))
+	}
+
 	for folder, files := range src.sources {
 		err = cmp.Or(err, fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 			if err != nil || entry.IsDir() {

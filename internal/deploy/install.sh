@@ -22,8 +22,9 @@ if [ "${only:-}" = check ]; then
 fi
 if [ "$payload" = program ]; then
   ./program pages pages
+  if [ -e ipvsadm ]; then export IPVSADM_PROGRAM=ipvsadm; fi
   PROGRAM=program PAGES=pages DESTDIR=root bash deploy/install.sh drover
-  rm program
+  rm -f program ipvsadm
   install -d root/DEBIAN root/etc/drover
   install -D -m 644 -t root/etc/logrotate.d deploy/logrotate/drover-proxy
   echo /etc/logrotate.d/drover-proxy >root/DEBIAN/conffiles
