@@ -65,7 +65,7 @@ func (f *change) addRevertFlag(cmd *cobra.Command) {
 }
 
 func (f *change) addUntestedFlag(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&f.untested, "untested", false, "go on with a system that has apt, but is not Debian 12 or 13")
+	cmd.Flags().BoolVar(&f.untested, "untested", false, "go on with a system that is not Debian 12 or 13, or with both in one site")
 }
 
 // isBrief reports whether the run is for a person who wants only what needs attention. A line that is redrawn then

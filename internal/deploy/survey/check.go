@@ -90,6 +90,7 @@ func (c *checker) system() bool {
 			"their paths. To try anyway: drover deploy apply --untested", name)
 		return true
 	default:
+		c.sameRelease()
 		return true
 	}
 

@@ -80,6 +80,21 @@ func bare() (site.Site, Machines) {
 	return s, all
 }
 
+func TestOnlyANewServerMustHaveTheSitesDebian(t *testing.T) {
+	s, all := bare()
+	for name, release := range map[string]string{"rs1": "13", "rs2": "12", "rs3": "13"} {
+		f := all[name]
+		f.Release = release
+		f.Begun = name != "rs1"
+		all[name] = f
+	}
+
+	found := Check(s, all)
+	if len(found) != 1 || !strings.HasPrefix(found[0].String(), "rs1: it runs Debian 13, and rs2 runs 12") {
+		t.Errorf("got %v, want one finding about rs1", found)
+	}
+}
+
 func TestCheck(t *testing.T) {
 	for name, row := range map[string]struct {
 		change func(*Facts)
@@ -96,6 +111,7 @@ func TestCheck(t *testing.T) {
 			f.System = "ubuntu"
 			f.Release = "24.04"
 		}, "stop rs2: deploy is tested on Debian 12 and 13, not on ubuntu 24.04"},
+		"other Debian":  {func(f *Facts) { f.Release = "12" }, "stop rs2: it runs Debian 12, and rs1 runs 13"},
 		"old kernel":    {func(f *Facts) { f.Kernel = "4.9.0" }, "stop rs2: Drover needs Linux 4.18"},
 		"ip_vs":         {func(f *Facts) { f.Kernel = "5.10.0" }, "note rs2: on Linux 5.10.0"},
 		"wrong address": {func(f *Facts) { f.Interface = "" }, "stop rs2: no interface has the address 192.0.2.12"},
