@@ -141,6 +141,7 @@ done >/tmp/originals; ` + ownFiles + " | sed -f /tmp/originals"
 		visitor.expect(visitor.get("/"), "Dolly,Shaun you are Shaun")
 	}
 
+	deploy(t, s, "drover deploy rotate")
 	must.NoError(t, s.StopServer(t.Context(), "rs2"))
 
 	for _, node := range []string{"rs1", "rs3"} {

@@ -21,6 +21,18 @@ import (
 const secretsState = `sha256sum /etc/drover/{sync.key,mariadb.secret,backup.ssh} /var/lib/drover-agent/files/id_ed25519 /var/www/blog/wp-config.php /var/www/sites/wiki/database.ini
 grep drover-files .ssh/authorized_keys`
 
+// offerUpdates adds a later version of two packages to a machine's repository. Their scripts restart the servers.
+const offerUpdates = `cd /var/local/debian
+for name in apache2 mariadb-server; do
+    dpkg-deb --raw-extract "$name"_*.deb unpacked
+    sed -i '/^Version: /s/$/+update/' unpacked/DEBIAN/control
+    dpkg-deb -Znone --build unpacked "$name.deb"
+    rm -r unpacked
+
+    dpkg-deb --field "$name.deb" >>Packages
+    printf 'Filename: ./%s\nSize: %s\nSHA256: %.64s\n\n' "$name.deb" "$(stat -c %s "$name.deb")" "$(sha256sum "$name.deb")" >>Packages
+done`
+
 // TestSoakDeployFirstMonth types the guide's page while visitors post, and looks at what each block has done.
 func TestSoakDeployFirstMonth(t *testing.T) {
 	blocks := blocksOf(t, "first-month.md")
@@ -79,8 +91,13 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 
 	before := run(t, s, "rs1", secretsState+"\ncp /var/www/sites/wiki/database.ini old.ini")
 	run(t, s, lab.Client, "drover deploy run --all --root -- touch /run/old")
+	for _, node := range lab.Servers {
+		run(t, s, node, offerUpdates)
+	}
+
 	next(`(?s)Nothing to change.*updated and rebooted.*keys are new`)
 	run(t, s, lab.Client, "drover deploy run --all --root -- test ! -e /run/old")
+	expectText(t, deploy(t, s, "drover deploy run --all -- dpkg-query -W apache2 mariadb-server"), `^(rs.: \S+\s\S+\+update\n){6}$`)
 
 	for line := range strings.Lines(run(t, s, "rs1", secretsState)) {
 		if strings.Contains(before, strings.TrimSpace(line)) {

@@ -117,6 +117,20 @@ func TestSoakDeployFolder(t *testing.T) {
 	run(t, s, "rs2", "[ -e /var/www/site/public/index.php -a ! -e /var/www/site/app/.git ]")
 }
 
+// withoutTimeService makes a machine look as if nothing set its clock. A time service may then run, without the right to
+// set the clock, which is the host's.
+const withoutTimeService = `dpkg --purge systemd-timesyncd
+printf '#!/bin/sh\nexit 1\n' | install /dev/stdin /usr/local/bin/systemd-detect-virt
+printf '#!/bin/sh\necho no\n' | install /dev/stdin /usr/local/bin/timedatectl
+install -D -m 644 /dev/stdin /etc/systemd/system/systemd-timesyncd.service.d/lab.conf <<'END'
+[Unit]
+ConditionCapability=
+ConditionVirtualization=
+[Service]
+AmbientCapabilities=
+CapabilityBoundingSet=
+END`
+
 // TestSoakDeployNone puts two directors in front of a server that deploy gives the VIP, and of one
 // that it never logs in to.
 func TestSoakDeployNone(t *testing.T) {
@@ -127,13 +141,15 @@ func TestSoakDeployNone(t *testing.T) {
 		run(t, s, node, "hostname >/var/www/html/index.html")
 	}
 
+	run(t, s, "rs2", withoutTimeService)
 	run(t, s, "rs4", "rm .ssh/authorized_keys")
 	out, err := tryDeploy(t, s, "drover deploy init --vip 192.0.2.100 --app none --server 192.0.2.14 --director 192.0.2.11 --director 192.0.2.12 192.0.2.13\ndrover deploy apply")
 	if err == nil {
 		t.Fatal("the proof has passed, though rs4 lacks the VIP")
 	}
 
-	expectText(t, out, "192.0.2.14 does not answer for the VIP")
+	expectText(t, out, "(?s)rs2: have the time of rs1.*192.0.2.14 does not answer for the VIP")
+	run(t, s, "rs2", "systemctl is-active systemd-timesyncd")
 	run(t, s, "rs4", "sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2; ip address add 192.0.2.100/32 dev lo")
 	deploy(t, s, "drover deploy apply")
 
