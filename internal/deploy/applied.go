@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/drover-lvs/drover/internal/deploy/host"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
@@ -126,7 +129,7 @@ func (r *Run) storeFile(ctx context.Context) error {
 
 	lacksFile := func(c *contact) bool {
 		f := c.facts.AppliedFile
-		return f == nil || f.Serial != serial || len(f.Newest().Settings.ChangesTo(settings)) > 0
+		return f == nil || f.Serial != serial || f.Text != string([]rune(r.Site.File.Text)) || !maps.Equal(f.Newest().Settings, settings)
 	}
 	if !slices.ContainsFunc(r.contacts, lacksFile) {
 		return nil
@@ -152,6 +155,8 @@ func (v *Session) Fetch() (Fetched, error) {
 		return Fetched{}, errors.New("no machine that answers has a site")
 	case file == nil || file.Serial != c.facts.Applied.Serial:
 		return Fetched{}, errors.New("an older Drover has applied the site's file, and has not stored it:\nget the file from whoever ran that")
+	case strings.ContainsRune(file.Text, utf8.RuneError):
+		return Fetched{}, errors.New("the applied file was not UTF-8, so its copy is damaged:\nget it from " + host.Printable(file.Newest().Place))
 	}
 
 	newest := file.Newest()

@@ -64,10 +64,13 @@ func (f *deployFlags) siteToFetchFrom(args []string) (site.Site, error) {
 	if len(args) == 0 {
 		s, err := site.Read(f.file)
 		if errors.Is(err, fs.ErrNotExist) {
-			err = usage.Errorf("there is no %s: expected one of the site's machines", f.file)
+			return s, usage.Errorf("there is no %s: expected one of the site's machines", f.file)
+		}
+		if err != nil {
+			return s, fmt.Errorf("%w\nTo fetch without that file, name one of the site's machines", err)
 		}
 
-		return s, err
+		return s, nil
 	}
 
 	destination, err := site.ParseDestination(args[0])

@@ -71,14 +71,21 @@ func parseCopy(text string) (string, error) {
 		return "", errors.New("that is where the backups are: expected another disk or machine")
 	}
 
-	return ParsePlace(text)
-}
-
-// ParsePlace parses a place that rsync reaches from a machine.
-func ParsePlace(text string) (string, error) {
 	if withPassword.MatchString(text) {
 		return "", errPassword
 	}
 
-	return matching(`(ssh://(\w[\w.-]*@)?`+hostAndPort+`)?/[\w./-]+`, "/FOLDER or ssh://USER@HOST/FOLDER, without blanks")(text)
+	return matching(plainPlace, "/FOLDER or ssh://USER@HOST/FOLDER, without blanks")(text)
+}
+
+// plainPlace matches a place that rsync reaches from a machine, and that a unit's command line takes as it is.
+const plainPlace = `(ssh://(\w[\w.-]*@)?` + hostAndPort + `)?/[\w./-]+`
+
+// ParsePlace parses a place that a restore reads. A disk may be mounted under any name.
+func ParsePlace(text string) (string, error) {
+	if withPassword.MatchString(text) {
+		return "", errors.New("expected no password: give root on the machine a key")
+	}
+
+	return matching(plainPlace+`|/[^\x00-\x1f\x7f/%#?][^\x00-\x1f\x7f%#?]*`, "/FOLDER without %, # and ?, or ssh://USER@HOST/FOLDER")(text)
 }

@@ -95,29 +95,30 @@ func (a AppliedFile) With(s Site, now time.Time) AppliedFile {
 
 // IsNewerThan reports whether the site's file dates from before the applied one.
 //
-// The settings alone can't show that, because an owner may take a change back on purpose. So the file in which that
-// change was made counts as newer, if it was saved afterwards.
+// The settings alone can't show that, because an owner may take a change back on purpose. So the file in which the last
+// changes were made may lack them, if it was saved afterwards.
 func (a AppliedFile) IsNewerThan(s Site) bool {
 	newest := a.Newest()
 	settings := s.Settings()
+	earlier := a.Versions[:len(a.Versions)-1]
 
 	editedSince := s.File.Place == newest.Place && !s.File.Modified.Before(newest.Time.Truncate(time.Second))
-	if editedSince || len(a.Versions) == 1 || maps.Equal(settings, newest.Settings) {
-		return false
+	for editedSince && len(earlier) > 0 && a.Versions[len(earlier)].Place == s.File.Place {
+		earlier = earlier[:len(earlier)-1]
 	}
 
-	earlier := a.Versions[:len(a.Versions)-1]
-	if slices.ContainsFunc(earlier, func(v Version) bool { return maps.Equal(v.Settings, settings) }) {
-		return true
-	}
+	// An older file may have an edit of its own. It still lacks all that has changed since some version.
+	for _, since := range earlier {
+		changes := since.Settings.ChangesTo(newest.Settings)
 
-	// An older file with an edit of its own still lacks all of the last change.
-	for _, c := range earlier[len(earlier)-1].Settings.ChangesTo(newest.Settings) {
-		hasOlderValue := slices.ContainsFunc(earlier, func(v Version) bool { return v.Settings.agrees(settings, c.Setting) })
-		if !hasOlderValue || newest.Settings.agrees(settings, c.Setting) {
-			return false
+		isNotOld := func(c Change) bool {
+			hasOlderValue := slices.ContainsFunc(earlier, func(v Version) bool { return v.Settings.agrees(settings, c.Setting) })
+			return !hasOlderValue || newest.Settings.agrees(settings, c.Setting)
+		}
+		if len(changes) > 0 && !slices.ContainsFunc(changes, isNotOld) {
+			return true
 		}
 	}
 
-	return true
+	return false
 }

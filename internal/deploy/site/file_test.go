@@ -42,7 +42,7 @@ writable uploads`)
 	want := []string{
 		"+ alias b.example.org",
 		"- backup keep_full 2",
-		"- backup key_file",
+		"- backup key_file key",
 		`- cron tidy "0 4 * * *" "php tidy.php"`,
 		"~ php memory_limit 128M -> 256M",
 		"+ writable uploads",
@@ -115,6 +115,46 @@ func TestOlderFiles(t *testing.T) {
 	} {
 		if got := applied.IsNewerThan(file(row.lines, row.place, noon.Add(row.saved))); got != row.want {
 			t.Errorf("%s: older is %t, want %t", name, got, row.want)
+		}
+	}
+}
+
+func TestOlderFilesAfterSeveralChanges(t *testing.T) {
+	// Each letter is a line. A capital one was applied from the colleague's file.
+	file := func(letters, place string) Site {
+		text := small
+		for _, letter := range strings.ToLower(letters) {
+			text += fmt.Sprintf("writable %c\n", letter)
+		}
+
+		s := mustRead(t, text)
+		s.File.Place = place
+		return s
+	}
+
+	for _, row := range []struct {
+		history, letters, place string
+		want                    bool
+	}{
+		{"a abc ab", "ax", "colleague", true}, // it lacks c, as the newest does
+		{"a abc ab", "abx", "colleague", false},
+		{"a ab abc", "a", "owner", false},
+		{"a aB abc", "a", "owner", true},
+		{"a aB abc", "ac", "owner", false},
+		{"a ab a", "ax", "colleague", false},
+	} {
+		var applied AppliedFile
+		for letters := range strings.FieldsSeq(row.history) {
+			place := "owner"
+			if letters != strings.ToLower(letters) {
+				place = "colleague"
+			}
+
+			applied = applied.With(file(letters, place), time.Time{})
+		}
+
+		if got := applied.IsNewerThan(file(row.letters, row.place)); got != row.want {
+			t.Errorf("%s of the %s after %s: older is %t, want %t", row.letters, row.place, row.history, got, row.want)
 		}
 	}
 }

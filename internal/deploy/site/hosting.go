@@ -11,6 +11,7 @@ import (
 	"github.com/drover-lvs/drover/internal/agent/filesync/replica"
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/text/glob"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 )
 
 // Hosting has the lines that the main app and each Extra have in common.
@@ -112,7 +113,13 @@ func parseRelative(text string) (string, error) {
 	return ParsePath(clean)
 }
 
+// windowsPath matches a backslash that escapes nothing.
+var windowsPath = lazy.Compile(`\\\w`)
+
 func parsePattern(text string) (string, error) {
+	if windowsPath.MatchString(text) {
+		return "", fmt.Errorf("%q: expected / between folders", text)
+	}
 	if doubt := glob.Doubt(text); doubt != "" {
 		return "", fmt.Errorf("%q: %s", text, doubt)
 	}

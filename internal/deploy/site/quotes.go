@@ -3,6 +3,7 @@ package site
 import (
 	"errors"
 	"fmt"
+	"iter"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
@@ -41,40 +42,45 @@ func checkFreeText(l *keyword.Line) error {
 	return nil
 }
 
-// parseCommand parses a command for the shell.
+var escapedFormat = lazy.Compile(`^\\%[-_^]?[A-Za-z]`)
+
+// parseCommand parses a command for sh. It refuses what works only in a crontab, or only in bash.
 func parseCommand(text string) (string, error) {
-	if hasQuotedCronPercent(text) {
-		return "", errors.New(`\% is for a crontab, and the shell would keep the backslash: write % alone`)
+	for rest, quoted := range shellPositions(text) {
+		// Cron removes the backslash of \%F anywhere, but the shell only outside of quotes.
+		if quoted && escapedFormat.MatchString(rest) {
+			return "", errors.New(`\% is for a crontab, and the shell would keep the backslash: write % alone`)
+		}
+		if !quoted && strings.HasPrefix(rest, "&>") {
+			return "", errors.New("sh reads &> as &, and would hide a failure: write >FILE 2>&1")
+		}
 	}
 
 	return matching(`[^\x00-\x1f\x7f]+`, "a command without control characters")(text)
 }
 
-var escapedFormat = lazy.Compile(`^\\%[-_^]?[A-Za-z]`)
+// shellPositions yields the rest of a command from each byte that no backslash escapes, and whether that byte is in quotes.
+func shellPositions(command string) iter.Seq2[string, bool] {
+	return func(yield func(string, bool) bool) {
+		open := []byte{0} // the quotes and substitutions that have not ended
+		for i := 0; i < len(command); i++ {
+			c := command[i]
+			inner := open[len(open)-1]
+			quoted := inner == '"' || inner == '\''
 
-// hasQuotedCronPercent reports whether a command has a format such as \%F in quotes. Cron removes that backslash
-// anywhere, but the shell only outside of quotes.
-func hasQuotedCronPercent(command string) bool {
-	open := []byte{0} // the quotes and substitutions that have not ended
-	for i := 0; i < len(command); i++ {
-		c := command[i]
-		inner := open[len(open)-1]
-		quoted := inner == '"' || inner == '\''
-
-		switch {
-		case quoted && escapedFormat.MatchString(command[i:]):
-			return true
-		case c == inner && len(open) > 1:
-			open = open[:len(open)-1]
-		case inner == '\'':
-		case c == '\\':
-			i++
-		case c == '`' || !quoted && (c == '"' || c == '\''):
-			open = append(open, c)
-		case strings.HasPrefix(command[i:], "$("):
-			open = append(open, ')')
+			switch {
+			case !yield(command[i:], quoted):
+				return
+			case c == inner && len(open) > 1:
+				open = open[:len(open)-1]
+			case inner == '\'':
+			case c == '\\':
+				i++
+			case c == '`' || !quoted && (c == '"' || c == '\''):
+				open = append(open, c)
+			case strings.HasPrefix(command[i:], "$("):
+				open = append(open, ')')
+			}
 		}
 	}
-
-	return false
 }

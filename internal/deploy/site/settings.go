@@ -3,6 +3,7 @@ package site
 import (
 	"fmt"
 	"maps"
+	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
@@ -43,7 +44,7 @@ func (s Site) Settings() Settings {
 	setEach(all, "keep", s.Keep)
 
 	for name, value := range s.PHP {
-		all["php "+name] = quote(value)
+		all["php "+name] = showValue(value)
 	}
 	for _, m := range s.Machines {
 		all["machine "+m.Address.String()] = "name " + m.Name + " roles " + join(slices.Sorted(slices.Values(m.Roles)), ",")
@@ -63,14 +64,29 @@ func (s Site) Settings() Settings {
 // set adds a setting, unless its value is zero.
 func (all Settings) set(key string, value any) {
 	if !reflect.ValueOf(value).IsZero() {
-		all[key] = quote(fmt.Sprint(value))
+		all[key] = showValue(fmt.Sprint(value))
 	}
 }
 
 func setEach[T any](all Settings, keyword string, items []T) {
 	for _, item := range items {
-		all[keyword+" "+quote(fmt.Sprint(item))] = ""
+		all[keyword+" "+showValue(fmt.Sprint(item))] = ""
 	}
+}
+
+// secretName returns a secret file's name without its folder, which differs between administrators.
+func secretName(file string) string {
+	_, name := filepath.Split(file)
+	if name == "" {
+		return ""
+	}
+
+	return showValue(name)
+}
+
+// showValue returns a value as the site's file has it. Bytes that are not UTF-8 change as they do in the stored JSON.
+func showValue(value string) string {
+	return quote(strings.ReplaceAll(string([]rune(value)), `"`, `\"`))
 }
 
 func (all Settings) setHosting(block string, h Hosting) {
@@ -81,7 +97,7 @@ func (all Settings) setHosting(block string, h Hosting) {
 	all.set(block+"migrate", h.Migrate)
 
 	for _, job := range h.Jobs {
-		all[block+"cron "+job.Name] = quote(job.Schedule) + " " + quote(job.Command)
+		all[block+"cron "+job.Name] = showValue(job.Schedule) + " " + showValue(job.Command)
 	}
 }
 
@@ -97,7 +113,7 @@ func (all Settings) setAlerts(s Site) {
 		if n := hooks[h.Kind]; n > 1 {
 			key += fmt.Sprintf(" (%d)", n)
 		}
-		all[key] = ""
+		all[key] = secretName(h.File)
 	}
 
 	if m := s.Mail; m != nil {
@@ -115,7 +131,7 @@ func (all Settings) setBackups(s Site) {
 		all["backups"] = strings.TrimSpace(s.Backups + " " + s.S3Endpoint)
 	}
 	if s.KeyFile != "" {
-		all["backup key_file"] = ""
+		all["backup key_file"] = secretName(s.KeyFile)
 	}
 
 	all.set("append_only", s.AppendOnlyText())
