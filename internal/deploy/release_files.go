@@ -31,8 +31,8 @@ type fileComparison struct {
 	isFirst  bool // the site can still change all of its code
 
 	unshared map[string]time.Time // the site's files that a release would stop serving, with their times
-	own      map[string]time.Time // the owner's files
-	hashes   map[string]string    // of the site's files that the owner has too, and "-" for a folder
+	own      map[string]time.Time // the owner's files and links
+	hashes   map[string]string    // of the site's files that the owner has too; see release-hashes.sh
 }
 
 // fileDifferences are the names of the files that differ.
@@ -95,7 +95,7 @@ func (c *fileComparison) readOwn() error {
 
 	return c.folder.Walk(func(name string, entry fs.DirEntry) error {
 		info, err := entry.Info()
-		if err == nil && info.Mode().IsRegular() {
+		if err == nil && !info.IsDir() {
 			c.own[name] = info.ModTime()
 		}
 
@@ -131,7 +131,7 @@ func (c *fileComparison) namesToHash() io.Reader {
 
 func (c *fileComparison) differences() (d fileDifferences, err error) {
 	for _, name := range slices.Sorted(maps.Keys(c.unshared)) {
-		if !c.folder.Has(name) {
+		if _, isOwn := c.own[name]; !isOwn {
 			d.lost = append(d.lost, name)
 		}
 	}
@@ -165,7 +165,12 @@ func (c *fileComparison) isSame(name string) (bool, error) {
 		return false, nil
 	}
 
-	ours, err := hashFile(filepath.Join(c.folder.Path, name))
+	file := filepath.Join(c.folder.Path, name)
+	if target, err := os.Readlink(file); err == nil {
+		return theirs == "@"+target, nil
+	}
+
+	ours, err := hashFile(file)
 	return ours == theirs, err
 }
 
