@@ -21,6 +21,9 @@ import (
 const secretsState = `sha256sum /etc/drover/{sync.key,mariadb.secret,backup.ssh} /var/lib/drover-agent/files/id_ed25519 /var/www/blog/wp-config.php /var/www/sites/wiki/database.ini
 grep drover-files .ssh/authorized_keys`
 
+// cachedSettings is a copy of the database's password in a release, as Laravel's build leaves one.
+const cachedSettings = "/var/www/releases/site_wiki/releases/2/app/.cached"
+
 // offerUpdates adds a later version of two packages to a machine's repository. Their scripts restart the servers.
 const offerUpdates = `cd /var/local/debian
 for name in apache2 mariadb-server; do
@@ -90,6 +93,7 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	visitors.takeFailures() // the primary database needs /tmp too
 
 	before := run(t, s, "rs1", secretsState+"\ncp /var/www/sites/wiki/database.ini old.ini")
+	run(t, s, "rs1", "install -m 640 -g www-data old.ini "+cachedSettings)
 	run(t, s, lab.Client, "drover deploy run --all --root -- touch /run/old")
 	for _, node := range lab.Servers {
 		run(t, s, node, offerUpdates)
@@ -106,6 +110,8 @@ func TestSoakDeployFirstMonth(t *testing.T) {
 	}
 
 	expectText(t, run(t, s, "rs1", `mariadb -h 192.0.2.101 -u site_wiki -p$(sed -n 's/^password = //p' old.ini) || true`), "Access denied")
+	run(t, s, "rs3", "cmp /var/www/sites/wiki/database.ini "+cachedSettings)
+
 	minutes := strings.Fields(run(t, s, lab.Client, `drover deploy logs cron -n 999 | sed -n 's/^.*T\(..:..\):.*wordpress has ended with status 0/\1/p' | sort`))
 	if len(minutes) == 0 || len(slices.Compact(slices.Clone(minutes))) < len(minutes) {
 		t.Errorf("the job has run at %v, want once a minute", minutes)

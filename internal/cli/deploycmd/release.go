@@ -29,7 +29,7 @@ old code comes back. Five releases are kept.
 PHP can't change a release. The paths in "writable" lines stay shared between
 releases and servers, and the command names your files there that differ. It
 refuses if other shared files would be lost, or are newer than yours; logs and
-WordPress's caches don't count.`
+the caches of WordPress, Laravel and Symfony don't count.`
 
 	cmd.Args = cobra.MatchAll(usage.ExactArgs("FOLDER", 1), func(_ *cobra.Command, args []string) error {
 		want.Folder = args[0]

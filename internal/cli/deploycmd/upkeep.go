@@ -44,9 +44,9 @@ func newRotateCommand(env *ui.Env, shared *deployFlags) *cobra.Command {
 backups' store, and each app's password for the database. The site serves
 meanwhile. If a run is cut short, old values may still work: run it again.
 
-The new password replaces the old one in the app's shared files: all PHP files,
-and others up to 256 KiB. Give it to other programs yourself. With app existing,
-that password stays.
+The new password replaces the old one in the app's files and releases: all PHP
+files, and others up to 256 KiB. Give it to other programs yourself. With app
+existing, that password stays.
 
 --salts ends all logins to WordPress. Plugins that have encrypted a setting with
 the salts, such as a mail password, need that setting again.`,

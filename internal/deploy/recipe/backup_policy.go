@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 
@@ -59,7 +60,11 @@ func (r *recipe) CopyCommand(m site.Machine) string {
 // rsyncPlace returns rsync's arguments for a name below a place that site.ParsePlace has checked.
 func rsyncPlace(text, name string) []string {
 	place, _ := url.Parse(text)
-	target := strings.TrimSuffix(place.Path, "/") + "/" + strings.TrimPrefix(name, "/")
+	target := path.Join(place.Path, name) // rrsync refuses /./
+	if strings.HasSuffix(name, "/") {
+		target = strings.TrimSuffix(target, "/") + "/"
+	}
+
 	if place.Scheme == "" {
 		return []string{target}
 	}

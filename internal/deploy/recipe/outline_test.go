@@ -114,7 +114,7 @@ func (s *scene) withAllLines() {
 	s.Hosting = site.Hosting{Aliases: []string{"www.example"}, Jobs: []site.Job{{Name: "a", Schedule: "@daily", Command: "echo '%'"}}}
 	s.Extras = []site.Extra{{Name: "wiki", Domain: "wiki.example"}}
 	s.Install = []string{"php-intl"}
-	s.PHP = map[string]string{"post_max_size": "1G", "max_execution_time": "90", "error_reporting": "E_ALL & ~E_NOTICE", "user_agent": "a; ${b}", "docref_ext": ""}
+	s.PHP = map[string]string{"post_max_size": "1G", "max_execution_time": "90s", "error_reporting": "E_ALL & ~8", "user_agent": "a; ${b}", "docref_ext": ""}
 	s.Mail = &site.Mail{Host: "smtp.example", Port: 465, From: "a@example", TLS: true}
 	s.AlertMail = []string{"b@example"}
 	s.Webhooks = []site.Webhook{{Kind: "feishu", Words: []string{"https://a.example", "key"}}}

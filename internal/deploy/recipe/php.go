@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
@@ -69,7 +70,8 @@ func (r *recipe) phpSettings() plan.Task {
 	for _, name := range names {
 		value := r.PHP[name]
 		needsQuotes := !bareValue.MatchString(value) || name == "session.cookie_samesite" // a bare None means empty
-		if value != "" && needsQuotes {
+		isExpression := name == "error_reporting"                                         // site.Read has checked that
+		if value != "" && needsQuotes && !isExpression {
 			value = "'" + value + "'"
 		}
 		content += name + " = " + value + "\n"
@@ -101,7 +103,7 @@ func (r *recipe) MaxBody() string {
 // ScriptTimeout returns the seconds that nginx and the proxy wait for PHP, or 0 for their default.
 func (r *recipe) ScriptTimeout() int {
 	const hour = 3600
-	switch seconds, err := strconv.Atoi(r.PHP["max_execution_time"]); {
+	switch seconds, err := strconv.Atoi(strings.TrimSuffix(r.PHP["max_execution_time"], "s")); {
 	case err == nil && seconds == 0: // no limit
 		return hour
 	case seconds > 60:

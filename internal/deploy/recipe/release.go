@@ -137,9 +137,12 @@ func (x *Releaser) Hashes() string { return x.places().script("release-hashes.sh
 func (x *Releaser) ListUnshared(since time.Time) string {
 	a := x.app
 
-	tests := []string{"-name", "*.log", "-o", "-name", ".drover-*"}
+	tests := []string{"-name", "*.log", "!", "-type", "d", "-o", "-name", ".drover-*", "-o", "-name", ".git"}
 	if a.Kind == site.WordPress {
 		tests = append(tests, "-o", "-path", "./wp-content/cache", "-o", "-path", "./wp-content/upgrade*")
+	}
+	for _, cache := range compiledCaches {
+		tests = append(tests, "-o", "-path", "./"+cache.folder)
 	}
 	for _, name := range a.Shared() {
 		tests = append(tests, "-o", "-path", "./"+name, "-o", "-path", "./"+name+"/*")
@@ -195,6 +198,10 @@ func (x *Releaser) Begin(s survey.Switch) plan.Plan {
 func (x *Releaser) Stage(folder, commit string) (plan.Plan, error) {
 	r := x.r
 	a := x.app
+	if err := a.checkBuild(x.Folder(folder)); err != nil {
+		return nil, err
+	}
+
 	next := x.Next()
 	stage := newStaging(*a, next, commit, x.absent).task(folder)
 

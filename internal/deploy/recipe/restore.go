@@ -3,15 +3,19 @@ package recipe
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/wire"
+	"github.com/drover-lvs/drover/internal/deploy/host"
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
+	"github.com/drover-lvs/drover/internal/text/lazy"
 	"github.com/drover-lvs/drover/internal/text/shell"
+	"github.com/drover-lvs/drover/internal/text/walltime"
 )
 
 const (
@@ -68,7 +72,7 @@ func RestoreData(s site.Site, facts survey.Machines, q Restore) plan.Plan {
 
 	// The folder marks what an earlier attempt has left as ours.
 	isBare := "[ ! -d " + restoreFolder + " ] || exit 0\n" +
-		arguments(append(folders, "/var/www/releases")...) + vars{"hint": ""}.script("stock.sh", "folders-guard.sh")
+		arguments(append(folders, "/var/www/releases")...) + vars{"hint": ""}.script("stock.sh", "folders-guard.sh", "bare-guard.sh")
 
 	tasks := on(Restorer(s),
 		plan.Task{
@@ -97,6 +101,9 @@ func (r *recipe) restoreData(q Restore) plan.Func {
 
 	return func(ctx context.Context, m plan.Remote) error {
 		text, err := m.Change(ctx, arguments(flags...)+vars{"work": restoreFolder, "engine": r.Engine()}.script("restore-data.sh"))
+		if failure, ok := errors.AsType[*host.ScriptError](err); ok {
+			failure.Output = withLocalTimes(failure.Output)
+		}
 		if err != nil {
 			return err
 		}
@@ -107,7 +114,7 @@ func (r *recipe) restoreData(q Restore) plan.Func {
 		}
 
 		for _, lack := range result.Lacks {
-			m.Printf("The backup is incomplete: %s.\n", lack)
+			m.Printf("The backup is incomplete: %s.\n", withLocalTimes(lack))
 		}
 
 		for _, a := range r.Apps {
@@ -124,6 +131,20 @@ func (r *recipe) restoreData(q Restore) plan.Func {
 
 		return change(script)(ctx, m)
 	}
+}
+
+var dateAndTime = lazy.Compile(`\d{4}-\d\d-\d\d \d\d:\d\d:\d\d`)
+
+// withLocalTimes changes the times in a message from UTC to the owner's zone, in which --to is read.
+func withLocalTimes(message string) string {
+	return dateAndTime.ReplaceAllStringFunc(message, func(text string) string {
+		at, err := time.Parse(time.DateTime, text)
+		if err != nil {
+			return text
+		}
+
+		return walltime.Format(at)
+	})
 }
 
 // fitScript returns the script that gives a restored app the site's database VIPs. It fails if the backup lacks the app.

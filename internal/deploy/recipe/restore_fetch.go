@@ -31,11 +31,15 @@ func placeGuard(from string) string {
 // fetchBackups returns the code that copies the one repository in a place to this machine.
 func fetchBackups(from string) plan.Func {
 	return func(ctx context.Context, m plan.Remote) error {
-		list := []string{"rsync", "-r", "--list-only", "--timeout=600", "-f", "+ /*/", "-f", "+ /*/*/", "-f", "+ backup.json", "-f", "- *"}
+		list := []string{"rsync", "-r", "--list-only", "--timeout=600"}
+		for _, rule := range []string{"- lost+found/", "- .*", "+ /*/", "+ /*/*/", "+ backup.json", "- *"} {
+			list = append(list, "--filter="+rule)
+		}
 
-		listing, err := m.Output(ctx, shell.Quote(append(list, rsyncPlace(from, "/")...)...)+" || [ $? = 23 ]") // 23: lost+found is root's
+		// A folder that can't be read may have the newest backups.
+		listing, err := m.Output(ctx, shell.Quote(append(list, rsyncPlace(from, "/")...)...))
 		if err != nil {
-			return err
+			return fmt.Errorf("%w\nLog in as the user that has made the copy, or name a store's subfolder with --from", err)
 		}
 
 		folder, err := chooseRepository(from, listing)
@@ -43,7 +47,7 @@ func fetchBackups(from string) plan.Func {
 			return err
 		}
 
-		fetch := []string{"rsync", "-rt", "--delete", "--timeout=600", "--exclude=/.*", "--exclude=.~tmp~"}
+		fetch := []string{"rsync", "-rt", "--delete", "--timeout=600", "--exclude=/.*", "--exclude=/lost+found", "--exclude=.~tmp~"}
 		fetch = slices.Concat(fetch, rsyncPlace(from, folder+"/"), []string{restoreFolder + "/repository"})
 
 		return change("install -d -m 700 "+restoreFolder+"\n"+shell.Quote(fetch...)+"\n")(ctx, m)
@@ -77,7 +81,8 @@ func chooseRepository(from, listing string) (string, error) {
 
 	text := from + " has the backups of several stores. Choose one:"
 	for _, folder := range folders {
-		text += fmt.Sprintf("\n--from %s/%s\n    whose newest backup is %s", strings.TrimSuffix(from, "/"), folder, newest[folder])
+		flag := shell.Quote("--from", strings.TrimSuffix(from, "/")+"/"+folder)
+		text += fmt.Sprintf("\n%s\n    whose newest backup is %s", flag, newest[folder])
 	}
 
 	return "", errors.New(text)

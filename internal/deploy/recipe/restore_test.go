@@ -5,6 +5,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
@@ -57,6 +58,53 @@ func TestFetchBackups(t *testing.T) {
 		if !strings.Contains(got.Text(), row.want) {
 			t.Errorf("%s: got %q, want %q", name, got.Text(), row.want)
 		}
+	}
+}
+
+func TestFetchStopsAtAFolderThatItCannotRead(t *testing.T) {
+	const rsync = `rsync() { echo "-rw------- 1 2026/01/01 03:00:00 old/` + olderBackup + `/backup.json"; echo 'opendir "new" failed' >&2; return 23; }`
+
+	got := plantest.New(t, rsync).Run(plan.Task{Func: fetchBackups("/mnt")})
+	if got.Err == nil || !strings.Contains(got.Text(), "Log in as the user") {
+		t.Errorf("got %q", got.Text())
+	}
+}
+
+func TestRsyncPlaceIsClean(t *testing.T) {
+	for _, row := range [][3]string{
+		{"ssh://vault/.", "/", "vault:/"},
+		{"ssh://vault/.", "./", "vault:/"},
+		{"/mnt/My Disk/", "rs3/", "/mnt/My Disk/rs3/"},
+		{"/mnt", "rs3", "/mnt/rs3"},
+	} {
+		if words := rsyncPlace(row[0], row[1]); words[len(words)-1] != row[2] {
+			t.Errorf("%s and %s: got %q, want %s", row[0], row[1], words, row[2])
+		}
+	}
+}
+
+func TestRestoreRefusesAMachineWithData(t *testing.T) {
+	for files, isBare := range map[string]bool{
+		"lib/mysql/mysql/user lib/mysql/#innodb_redo/a lib/mysql/ibdata1": true,
+		"lib/mysql/mysql/user lib/mysql/crm/customers":                    false,
+		"www/.drover-restore-1/old/index.php":                             false,
+	} {
+		machines := plantest.New(t, "")
+		fill(t, machines.Root+"/var", "", files)
+
+		if got := machines.Run(plan.Task{Check: true, Script: scripts("bare-guard.sh")}); (got.Err == nil) != isBare {
+			t.Errorf("%s: got %q", files, got.Text())
+		}
+	}
+}
+
+func TestRestoreSaysTimesInTheOwnersZone(t *testing.T) {
+	zone := time.Local
+	time.Local = time.FixedZone("", 9*60*60)
+	defer func() { time.Local = zone }()
+
+	if got := withLocalTimes(`up to "2026-01-01 20:00:00"`); got != `up to "2026-01-02 05:00:00"` {
+		t.Errorf("got %s", got)
 	}
 }
 

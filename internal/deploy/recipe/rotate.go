@@ -65,13 +65,25 @@ func (r *recipe) rotatePassword(a app) plan.Plan {
 		"subnet":   r.Subnet(),
 		"settings": a.settings,
 		"home":     a.Home(),
-		"current":  a.ReleaseTree().Path + "/current",
+		"releases": a.ReleaseTree().Path + "/releases",
+		"origin":   a.releases.Origin,
 		"next":     rand.Text(),
 	}
 
 	account := v.script("rotate-account.sh")
 	inUse := []plan.Input{{Name: "password", Machine: r.origin.Name, Script: read}}
-	files := "password=$(" + read + ")\n" + v.script("rotate-files.sh")
+
+	var write []plan.Task
+	for _, m := range r.FileServers {
+		files := "password=$(" + read + ")\n" + vars{"self": m.Name}.assign() + v.script("rotate-files.sh")
+		write = append(write, on(m, plan.Task{
+			Title:  "write it into the app's settings",
+			Skip:   isNotOrigin(a.Name), // a tree that is not shared takes changes only there
+			Guard:  files + "check\n",
+			Script: files + "replace\n",
+		})...)
+	}
+
 	title := "Replace the password of the database " + a.Database
 	phases := plan.Plan{
 		{Title: title, Tasks: on(r.primary, plan.Task{
@@ -81,12 +93,7 @@ func (r *recipe) rotatePassword(a app) plan.Plan {
 			Script: account + "accept_both\n(umask 077; echo \"$password\" >" + formerPassword + ")\n",
 		})},
 		{Title: title, Tasks: each(r.Databases, plan.Task{Title: "log in with it", Check: true, Retry: settleTime})},
-		{Title: title, Tasks: each(r.FileServers, plan.Task{
-			Title:  "write it into the app's settings",
-			Skip:   isNotOrigin(a.Name), // a tree that is not shared takes changes only there
-			Guard:  files + "check\n",
-			Script: files + "replace\n",
-		})},
+		{Title: title, Tasks: write},
 		r.syncFiles(title, "wait for the settings"),
 	}
 

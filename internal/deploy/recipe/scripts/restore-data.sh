@@ -15,5 +15,9 @@ mkdir -p /var/www/releases /var/www/sites
 systemctl stop mariadb.socket 2>/dev/null || true
 systemctl stop "$engine"
 
-drover backup restore --file "$work/drover.conf" --state "$work/state" --all --json "$@"
+TZ=UTC drover backup restore --file "$work/drover.conf" --state "$work/state" --all --json "$@"
+
+# The machine was bare, so these have only Debian's empty database, or an earlier attempt.
+rm -rf /var/lib/.drover-restore-* /var/www/.drover-restore-*
+
 systemctl start "$engine"

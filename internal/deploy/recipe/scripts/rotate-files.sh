@@ -1,5 +1,6 @@
-# Has the functions that replace $password with $next in the files of an app's $home. $current is its live release.
-: "${home?}" "${current?}" "${settings?}" "${password?}" "${next?}"
+# Has the functions that replace $password with $next in the files of an app's $home, and in its $releases. Only the
+# releases' $origin may change those, and $self is this machine.
+: "${home?}" "${releases?}" "${origin?}" "${self?}" "${settings?}" "${password?}" "${next?}"
 
 # The owner may have copied the password, as into .env. It goes through the environment, which other users can't read.
 export password next
@@ -16,9 +17,9 @@ scan() {
     }
     uksort($found, fn ($a, $b) => ($a == $settings) <=> ($b == $settings)); // last, since the next run takes the password from it
     foreach ($found as $file => $text) {
-        $fixed = str_contains($text, "\0") || !is_writable(dirname($file)) || str_starts_with($file, "/var/www/releases/");
-        if ($action == "check" && $fixed) echo "$file\n";
-        if ($action == "check") continue;
+        $fixed = str_contains($text, "\0") || !is_writable(dirname($file));
+        if ($action == "list" || $action == "check" && $fixed) echo "$file\n";
+        if ($action != "replace") continue;
         $new = tempnam(dirname($file), ".drover-");
         @chown($new, fileowner($file));
         @chgrp($new, filegroup($file));
@@ -30,6 +31,9 @@ scan() {
 
 owner=$(stat -Lc %U "$home")
 
+# A build may have cached the settings. PHP can't write in a release, so root is safe there.
+scan_releases() { [ ! -d "$releases" ] || scan root "$1" "$releases"; }
+
 check() {
     if ! echo "$password" | grep -qxE '[A-Za-z0-9+/=]{24,}'; then
         echo "$settings has no password that deploy has made."
@@ -37,15 +41,21 @@ check() {
         exit 1
     fi
 
-    set -- "$home"
-    [ ! -e "$current" ] || set -- "$home" "$current"
+    if [ "$origin" != "$self" ] && [ -n "$(scan_releases list)" ]; then
+        echo "The releases have the database's password, and their origin is $origin."
+        echo "Make $self their origin first: see drover files move-origin --help"
+        exit 1
+    fi
 
-    found=$(scan "$owner" check "$@")
+    found=$(scan "$owner" check "$home" && scan_releases check)
     if [ -n "$found" ]; then
         printf '%s\n' "These files have the database's password, and deploy can't change them:" "$found"
-        echo "Make them writable paths, or rotate with --keep-app-passwords."
+        echo "Take the password out of them, or rotate with --keep-app-passwords."
         exit 1
     fi
 }
 
-replace() { scan "$owner" replace "$home"; }
+replace() {
+    scan_releases replace
+    scan "$owner" replace "$home"
+}
