@@ -31,6 +31,8 @@ var (
 		`^-- (MySQL dump|MariaDB dump|phpMyAdmin SQL Dump|Adminer |PostgreSQL database dump)|` +
 		`(^|"private_key": ?")-----BEGIN [A-Z ]*PRIVATE KEY( BLOCK)?-----|^AGE-SECRET-KEY-1|` +
 		`^(APP_KEY|DB_PASSWORD)=\S`)
+	// windowsBytes removes byte order marks, and the zeros of UTF-16.
+	windowsBytes = strings.NewReplacer("\ufeff", "", "\xff\xfe", "", "\x00", "")
 	// hiddenName matches what the virtual hosts don't serve, and a path that leads upwards.
 	hiddenName = lazy.Compile(`(^|/)\.`)
 	sampleName = lazy.Compile(`(?i)\.(dist|example|sample|tpl|stub)$`)
@@ -93,7 +95,7 @@ func isServed(name, root string) bool {
 	return err == nil && (below == "." || !hiddenName.MatchString(strings.ReplaceAll(below, ".well-known/", "")))
 }
 
-// readStart returns a file's first bytes, unpacked, and without the byte order mark and the zeros of UTF-16 that Windows may add.
+// readStart returns a file's first bytes, unpacked and as plain text.
 func readStart(name string) (string, error) {
 	f, err := os.Open(name)
 	if err != nil {
@@ -106,5 +108,5 @@ func readStart(name string) (string, error) {
 		start, _ = io.ReadAll(io.LimitReader(packed, sniffed)) // the stream breaks off
 	}
 
-	return strings.TrimLeft(strings.ReplaceAll(string(start), "\x00", ""), "\ufeff\xff\xfe"), err
+	return windowsBytes.Replace(string(start)), err
 }
