@@ -54,7 +54,9 @@ func TestSoakDeployYear(t *testing.T) {
 	deploy(t, s, yearFiles)
 	visitors.expectNoFailure("the upgrade")
 
-	y := &year{T: t, site: s, random: rand.New(rand.NewPCG(*yearSeed, 0)), lines: map[string]string{}, versions: []string{"first"}}
+	y := &year{T: t, site: s, random: rand.New(rand.NewPCG(*yearSeed, 0)), versions: []string{"first"}}
+	y.lines = map[string]string{"ports": "other_ports closed"} // as init has written it
+
 	for n, failedInARow := 1, 0; n <= *yearSteps && failedInARow < 3; n++ {
 		step := pick(y, yearStepKinds...)
 		failedInARow++
@@ -81,7 +83,7 @@ func TestSoakDeployYear(t *testing.T) {
 const yearFiles = `drover deploy apply
 echo install php-curl >>site.conf
 drover deploy apply
-cp site.conf init.conf
+sed /^other_ports/d site.conf >init.conf
 mkdir blog wiki broken
 drover deploy run -- tar -c --exclude={uploads,js,images,fonts,'*-rtl*'} . | tar -x -C blog
 echo '<?php $c = parse_ini_file(__DIR__ . "/../database.ini", false, INI_SCANNER_RAW);
