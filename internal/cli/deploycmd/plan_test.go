@@ -29,6 +29,7 @@ func TestBriefScreen(t *testing.T) {
 	for _, e := range []plan.Event{
 		{Phase: "Write", Machine: "rs1", Title: "write", Outcome: plan.Changed, Output: "written\n"},
 		{Phase: "Write", Machine: "rs2", Title: "write", Outcome: plan.Changed, Output: "written\n"},
+		{Phase: "Prove", Machine: "rs1", Outcome: plan.Passed, Output: "proven\n  in detail\n", HasDetails: true},
 		{Phase: "Start", Machine: "rs1", Title: "start", Outcome: plan.Failed},
 		{Phase: plan.UndoTitle, Machine: "rs1", Title: "undo: write", Outcome: plan.Changed},
 	} {
@@ -49,6 +50,7 @@ The plan has 3 steps on 2 machines; --verbose lists them:
   Write. Start.
 
 written
+proven
 
 Start
   failed  rs1: start (0 ms)

@@ -112,6 +112,10 @@ func (d *deployProgress) showOutput(e plan.Event) {
 	}
 
 	d.output = e.Output
+	if e.HasDetails {
+		e.Output, _, _ = strings.Cut(e.Output, "\n")
+	}
+
 	for line := range strings.Lines(e.Output) {
 		if line = strings.TrimRight(line, "\n"); line != "" {
 			_ = d.p.Paragraph(ui.Plain, line, "  ")

@@ -47,6 +47,7 @@ type Event struct {
 	Outcome               Outcome
 	Took                  time.Duration
 	Output                string // of a task with Show
+	HasDetails            bool   // as in the Task
 }
 
 // A TaskError reports a task that has failed, or that its guard has stopped.

@@ -72,6 +72,8 @@ type Task struct {
 	Check bool
 	// Show has the script's standard output printed for the user.
 	Show bool
+	// HasDetails says that the first line of that output is enough for a brief screen.
+	HasDetails bool
 	// Retry is how long a failing script is tried again.
 	Retry time.Duration
 	// Reconnects has Retry cover a lost connection too.

@@ -94,6 +94,7 @@ func (e *Engine) runTask(ctx context.Context, phase Phase, t Task) error {
 
 	if t.Show && err == nil {
 		event.Output = output
+		event.HasDetails = t.HasDetails
 	}
 
 	e.report(event)

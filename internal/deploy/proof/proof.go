@@ -198,5 +198,7 @@ func restore(s site.Site, facts survey.Machines) plan.Task {
 
 	task := check(m, "restore the newest backup", "drover backup verify\n")
 	task.Show = true
+	task.HasDetails = true
+
 	return task
 }
