@@ -32,6 +32,7 @@ func TestBriefScreen(t *testing.T) {
 		{Phase: "Prove", Machine: "rs1", Outcome: plan.Passed, Output: "proven\n  in detail\n", HasDetails: true},
 		{Phase: "Start", Machine: "rs1", Title: "start", Outcome: plan.Failed},
 		{Phase: plan.UndoTitle, Machine: "rs1", Title: "undo: write", Outcome: plan.Changed},
+		{Phase: plan.UndoTitle, Machine: "rs2", Title: "undo: write", Outcome: plan.Changed},
 	} {
 		progress.show(e)
 	}
@@ -57,6 +58,7 @@ Start
 
 Undo
   done    rs1: undo: write (0 ms)
+  done    rs2: undo: write (0 ms)
 `
 	if diff := cmp.Diff(want, screen.String()); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

@@ -75,6 +75,16 @@ func TestRemovalOrder(t *testing.T) {
 	}
 }
 
+func TestPrintedRemovalSyncsBeforeItMovesTheOrigin(t *testing.T) {
+	p, err := replaceFirst(2, true).Plan()
+	must.NoError(t, err)
+
+	commands := find(t, p, "hand the files over to rs2").Manual
+	if !strings.HasPrefix(commands, "drover files sync\n") || !strings.Contains(commands, "move-origin blog rs2") {
+		t.Errorf("got %q", commands)
+	}
+}
+
 // A successor is empty: it must not be the origin, and enters the pools only with the last keepalived.conf.
 func TestSuccessorComesLast(t *testing.T) {
 	p, err := replaceFirst(3, true).Plan()
