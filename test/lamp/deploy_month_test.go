@@ -24,16 +24,19 @@ grep drover-files .ssh/authorized_keys`
 // cachedSettings is a copy of the database's password in a release, as Laravel's build leaves one.
 const cachedSettings = "/var/www/releases/site_wiki/releases/2/app/.cached"
 
-// offerUpdates adds a later version of two packages to a machine's repository. Their scripts restart the servers.
-const offerUpdates = `cd /var/local/debian
-for name in apache2 mariadb-server; do
-    dpkg-deb --raw-extract "$name"_*.deb unpacked
-    sed -i '/^Version: /s/$/+update/' unpacked/DEBIAN/control
-    dpkg-deb -Znone --build unpacked "$name.deb"
-    rm -r unpacked
+// offerUpdates packs two installed packages again, and offers them as later versions. Their scripts restart the servers.
+const offerUpdates = `for name in apache2 mariadb-server; do
+    mkdir -p $name/DEBIAN
+    for file in $(dpkg --listfiles $name); do [ ! -f "$file" ] || echo ".$file"; done | tar -c -C / -T - | tar -x -C $name
+    for file in /var/lib/dpkg/info/$name.{conffiles,p*inst,p*rm}; do cp "$file" "$name/DEBIAN/${file##*.}"; done
+    dpkg --status $name | sed '/^Status:/d; /^Conffiles:/d; /^ \//d; /^Version:/s/$/+update/' >$name/DEBIAN/control
 
-    dpkg-deb --field "$name.deb" >>Packages
-    printf 'Filename: ./%s\nSize: %s\nSHA256: %.64s\n\n' "$name.deb" "$(stat -c %s "$name.deb")" "$(sha256sum "$name.deb")" >>Packages
+    deb=/var/local/debian/$name.deb
+    dpkg-deb -Znone --build $name $deb
+    {
+        dpkg-deb --field $deb
+        printf 'Filename: ./%s\nSize: %s\nSHA256: %.64s\n\n' $name.deb "$(stat -c %s $deb)" "$(sha256sum $deb)"
+    } >>/var/local/debian/Packages
 done`
 
 // TestSoakDeployFirstMonth types the guide's page while visitors post, and looks at what each block has done.
