@@ -48,6 +48,21 @@ func TestHold(t *testing.T) {
 	}
 }
 
+func TestRestorePlansAsIfTheDataHadArrived(t *testing.T) {
+	s, _ := running(11)
+	s.Machines[0].Roles = []site.Role{site.Database}
+
+	for _, earlier := range []*survey.Restored{nil, {Request: "--from /mnt"}} {
+		r := &Run{Site: s, contacts: []*contact{{Machine: s.Machines[0], facts: survey.Facts{Restored: earlier}}}}
+		r.Facts = factsOf(r.contacts)
+		r.checkHold(Options{restore: &recipe.Restore{From: "/mnt"}})
+
+		if got := r.Facts[s.Machines[0].Name].Restored; got == nil || earlier != nil && got != earlier {
+			t.Errorf("after %v: got %v", earlier, got)
+		}
+	}
+}
+
 func TestRestoreOnlyReadsTheOldPlace(t *testing.T) {
 	err := checkRestorable(site.Site{App: site.WordPress, Backups: "/mnt"}, recipe.Restore{From: "/mnt"})
 	if !strings.Contains(fmt.Sprint(err), "would write to /mnt") {

@@ -14,6 +14,31 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
+func TestChangesHaveColours(t *testing.T) {
+	var screen strings.Builder
+	p := ui.NewPrinter(&ui.Env{Stdout: &screen, Getenv: os.Getenv})
+	p.Color = true
+
+	printChanges(p, site.Settings{"a": "", "b": "1"}.ChangesTo(site.Settings{"b": "2", "c": ""}))
+
+	for line, style := range map[string]ui.Style{"  - a": ui.Red, "  ~ b 1 -> 2": ui.Yellow, "  + c": ui.Green} {
+		if !strings.Contains(screen.String(), p.Styled(style, line)) {
+			t.Errorf("%q has another colour in %q", line, screen.String())
+		}
+	}
+}
+
+func TestOnlyARealRunOnATerminalIsBrief(t *testing.T) {
+	terminal := &ui.Printer{Color: true}
+
+	if !new(change).isBrief(terminal) || new(change).isBrief(new(ui.Printer)) {
+		t.Error("a terminal gets all steps, or a pipe does not")
+	}
+	if (&change{verbose: true}).isBrief(terminal) || (&change{dryRun: true}).isBrief(terminal) {
+		t.Error("--verbose or --dry-run is brief")
+	}
+}
+
 func TestBriefScreen(t *testing.T) {
 	var screen strings.Builder
 	p := ui.NewPrinter(&ui.Env{Stdout: &screen, Getenv: os.Getenv})

@@ -16,6 +16,19 @@ func readText(t *testing.T, text string) []Statement {
 	return statements
 }
 
+func TestCutByComment(t *testing.T) {
+	t.Parallel()
+
+	included := writeFile(t, "no included\n")
+	text := "yes a#b\nno after\nyes a!b\nno a #b\nno a# b\nno \"a#b\"\nno \"a\"#b\ninclude " + included + "#b\n"
+
+	for _, s := range readText(t, text) {
+		if s.CutByComment != strings.HasPrefix(s.Text, "yes") {
+			t.Errorf("%s: got %t", s.Text, s.CutByComment)
+		}
+	}
+}
+
 func TestGiven(t *testing.T) {
 	t.Parallel()
 

@@ -25,6 +25,17 @@ func TestFuncFollowsScript(t *testing.T) {
 	b.apply("t failed", task)
 }
 
+func TestFuncReachesAnotherMachine(t *testing.T) {
+	got := newBench(t).apply("t failed", Task{Title: "t", Machine: "a", Func: func(ctx context.Context, m Remote) error {
+		_, err := Fetch[int](ctx, m.On("b"), "false")
+		return err
+	}})
+
+	if !strings.Contains(got, "false on b: ") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestFuncIsRetried(t *testing.T) {
 	b := newBench(t)
 

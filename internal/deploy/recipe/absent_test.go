@@ -47,6 +47,36 @@ echo '%s' >/etc/keepalived/keepalived.conf
 	}
 }
 
+func TestNoteNamesTheNextRelease(t *testing.T) {
+	s := serving(site.Apache, 2)
+	delete(s.facts, "rs2")
+
+	x, err := NewReleaser(s.Site, s.facts, "")
+	must.NoError(t, err)
+
+	machines := plantest.New(t, "")
+	must.NoError(t, machines.Run(find(t, x.fence(7), "leave a note for rs2")).Err)
+
+	note := machines.Run(plan.Task{Check: true, Script: "cat " + healthFolder + "/absent/rs2"}).Text()
+	if !strings.HasSuffix(strings.TrimSpace(note), " blog=7") || x.Current() != 2 {
+		t.Errorf("the note is %q, and release %d is current", note, x.Current())
+	}
+}
+
+func TestOnlyConfiguredTreesMove(t *testing.T) {
+	const fake = `drover() { if [ $2 = status ]; then echo '{"trees": [{"origin": "rs2"}]}'; else echo "$*" >>moved; fi; }
+mkdir -p /etc/drover
+echo 'tree blog {' >` + AgentFile
+
+	s := serving(site.Apache, 2)
+	machines := plantest.New(t, fake)
+	must.NoError(t, machines.Run(newRecipe(s.Site, s.facts).moveOrigins("move", s.Machines[1], "")).Err)
+
+	if got := machines.Run(plan.Task{Check: true, Script: "cat moved"}).Text(); got != "files move-origin blog rs1\n" {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestWhatNeedsTheAbsentMachine(t *testing.T) {
 	for name, row := range map[string]struct {
 		absent  string

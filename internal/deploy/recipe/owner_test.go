@@ -36,6 +36,60 @@ func TestApplyLeavesWhatTheOwnerHasStopped(t *testing.T) {
 	}
 }
 
+func TestApplyLeavesAMaskedConsoleOrLogrotate(t *testing.T) {
+	s := newScene(site.WordPress, 2)
+	all := plan.Plan{{Tasks: s.tasks(t)}}
+
+	for state, starts := range map[string]bool{"masked": false, "disabled": true} {
+		machines := plantest.New(t, "systemctl() { echo "+state+"; }")
+
+		for _, title := range []string{"start the console", "start logrotate's timer"} {
+			if got := machines.Run(find(t, all, title)); got.Ran != starts || got.Err != nil {
+				t.Errorf("%s, which is %s: got %+v", title, state, got)
+			}
+		}
+	}
+}
+
+func TestOnlyANewSiteIsAdvisedToUseExisting(t *testing.T) {
+	for app, advisesExisting := range map[site.App]bool{site.WordPress: true, site.Existing: false} {
+		s := newScene(app, 3)
+		if got := newRecipe(s.Site, s.facts).existingHint(); strings.Contains(got, "--app existing") != advisesExisting {
+			t.Errorf("%s: the advice is %q", app, got)
+		}
+	}
+}
+
+func TestCreateFolders(t *testing.T) {
+	for app, want := range map[site.App]string{site.WordPress: "/var/www/blog", site.Existing: "/var/www"} {
+		s := newScene(app, 3)
+		machines := plantest.New(t, `install() { for last; do :; done; mkdir -p "$last"; }`)
+
+		got := machines.Run(plan.Task{Check: true, Script: newRecipe(s.Site, s.facts).createFolders() + "find /var/* -type d -empty"})
+		if got.Text() != machines.Root+want+"\n" {
+			t.Errorf("%s: got %q, want %s", app, got.Text(), want)
+		}
+	}
+}
+
+func TestSelfSignedCertificateFollowsTheNames(t *testing.T) {
+	need.Programs(t, "openssl")
+
+	s := newScene(site.WordPress, 2)
+	s.Domain = "example.org"
+	machines := plantest.New(t, "chgrp() { :; }; mkdir -p /etc/drover")
+
+	for _, row := range []struct {
+		aliases []string
+		isMade  bool
+	}{{nil, true}, {nil, false}, {[]string{"www.example.org"}, true}, {[]string{"www.example.org"}, false}} {
+		s.Aliases = row.aliases
+		if got := machines.Run(newRecipe(s.Site, s.facts).selfSigned()); got.Ran != row.isMade || got.Err != nil {
+			t.Errorf("%+v: got %+v", row, got)
+		}
+	}
+}
+
 func TestReleaseInMaintenanceMode(t *testing.T) {
 	for statuses, passes := range map[[2]string]bool{{"503", "503"}: true, {"200", "503"}: false, {"503", "500"}: false, {"503", "200"}: true} {
 		s := serving(site.Apache, 2)
