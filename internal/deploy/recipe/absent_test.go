@@ -63,6 +63,20 @@ func TestNoteNamesTheNextRelease(t *testing.T) {
 	}
 }
 
+func TestAServerWithTheCurrentReleaseTakesOver(t *testing.T) {
+	s := serving(site.Apache, 2)
+	delete(s.facts, "rs1")
+	s.edit("rs2", func(f *survey.Facts) { f.Releases = []survey.Releases{{App: "site_wiki", Current: 2, Kept: []int{2}}} })
+	s.edit("rs3", func(f *survey.Facts) { f.Releases[0].Origin = "rs1" })
+
+	x, err := NewReleaser(s.Site, s.facts, "")
+	must.NoError(t, err)
+
+	if x.Origin() != "rs3" {
+		t.Errorf("the origin is %s", x.Origin())
+	}
+}
+
 func TestOnlyConfiguredTreesMove(t *testing.T) {
 	const fake = `drover() { if [ $2 = status ]; then echo '{"trees": [{"origin": "rs2"}]}'; else echo "$*" >>moved; fi; }
 mkdir -p /etc/drover

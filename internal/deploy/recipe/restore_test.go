@@ -38,9 +38,10 @@ func TestFetchBackups(t *testing.T) {
 	need.Programs(t, "rsync")
 
 	for name, row := range map[string]struct{ files, want string }{
-		"a store":      {"rs3-1/" + olderBackup + "/backup.json rs3-1/binlog/a/log.json photos/a", olderBackup + " binlog"},
-		"a repository": {olderBackup + "/backup.json .store/a", olderBackup},
-		"nothing":      {"rs3-1/" + olderBackup + "/files.tar.zst", "has no backups"},
+		"a store":         {"rs3-1/" + olderBackup + "/backup.json rs3-1/binlog/a/log.json photos/a", olderBackup + " binlog"},
+		"a repository":    {olderBackup + "/backup.json .store/a", olderBackup},
+		"an empty backup": {"a/" + olderBackup + "/backup.json b/" + newerBackup + "/files.tar.zst", olderBackup},
+		"nothing":         {"rs3-1/" + olderBackup + "/files.tar.zst", "has no backups"},
 		"two stores": {
 			"a/" + olderBackup + "/backup.json a/" + newerBackup + "/backup.json b/" + olderBackup + "/backup.json",
 			"/a\n      whose newest backup is " + newerBackup,

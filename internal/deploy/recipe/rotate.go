@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
 
 	"github.com/drover-lvs/drover/internal/deploy/plan"
 	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
+	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
 // formerPassword has an app's old password, while its account accepts two.
@@ -42,7 +44,7 @@ func Rotate(s site.Site, facts survey.Machines, what Rotation) plan.Plan {
 
 	for _, a := range r.Apps {
 		if a.Kind != site.Existing && !what.KeepAppPasswords {
-			phases = append(phases, r.rotatePassword(a)...)
+			phases = slices.Concat(phases, joinOrigins(a), r.rotatePassword(a))
 		}
 	}
 
@@ -53,6 +55,35 @@ func Rotate(s site.Site, facts survey.Machines, what Rotation) plan.Plan {
 	}
 
 	return compact(phases)
+}
+
+// joinOrigins returns the plan that moves the origin of an app's releases to that of its shared files. One script can then
+// change the password in both, and no interruption leaves them with different ones.
+func joinOrigins(a app) plan.Plan {
+	if a.releases.Origin == "" {
+		return nil
+	}
+
+	move := plan.Task{
+		Title:   "hand the releases of " + a.Name + " to the origin of its files",
+		Machine: a.releases.Origin,
+		Retry:   settleTime,
+		Manual:  "drover files move-origin " + a.ReleaseTree().Name + " ORIGIN",
+	}
+	move.Skip = func(ctx context.Context, m plan.Remote) (bool, error) {
+		differs, err := isNotOrigin(a.Name)(ctx, m)
+		return !differs, err
+	}
+	move.Func = func(ctx context.Context, m plan.Remote) error {
+		origin, err := originOf(ctx, m, a.Name)
+		if err != nil {
+			return err
+		}
+
+		return change(shell.Quote("drover", "files", "move-origin", a.ReleaseTree().Name, origin)+"\n")(ctx, m)
+	}
+
+	return plan.Plan{{Title: "Move the releases' origin", Tasks: []plan.Task{move}}}
 }
 
 // rotatePassword adds a second password to an app's account, moves the app to it, and then drops
@@ -66,24 +97,12 @@ func (r *recipe) rotatePassword(a app) plan.Plan {
 		"settings": a.settings,
 		"home":     a.Home(),
 		"releases": a.ReleaseTree().Path + "/releases",
-		"origin":   a.releases.Origin,
 		"next":     rand.Text(),
 	}
 
 	account := v.script("rotate-account.sh")
 	inUse := []plan.Input{{Name: "password", Machine: r.origin.Name, Script: read}}
-
-	var write []plan.Task
-	for _, m := range r.FileServers {
-		files := "password=$(" + read + ")\n" + vars{"self": m.Name}.assign() + v.script("rotate-files.sh")
-		write = append(write, on(m, plan.Task{
-			Title:  "write it into the app's settings",
-			Skip:   isNotOrigin(a.Name), // a tree that is not shared takes changes only there
-			Guard:  files + "check\n",
-			Script: files + "replace\n",
-		})...)
-	}
-
+	files := "password=$(" + read + ")\n" + v.script("rotate-files.sh")
 	title := "Replace the password of the database " + a.Database
 	phases := plan.Plan{
 		{Title: title, Tasks: on(r.primary, plan.Task{
@@ -93,7 +112,12 @@ func (r *recipe) rotatePassword(a app) plan.Plan {
 			Script: account + "accept_both\n(umask 077; echo \"$password\" >" + formerPassword + ")\n",
 		})},
 		{Title: title, Tasks: each(r.Databases, plan.Task{Title: "log in with it", Check: true, Retry: settleTime})},
-		{Title: title, Tasks: write},
+		{Title: title, Tasks: each(r.FileServers, plan.Task{
+			Title:  "write it into the app's settings",
+			Skip:   isNotOrigin(a.Name), // a tree that is not shared takes changes only there
+			Guard:  files + "check\n",
+			Script: files + "replace\n",
+		})},
 		r.syncFiles(title, "wait for the settings"),
 	}
 

@@ -39,6 +39,9 @@ func TestDecisions(t *testing.T) {
 	s.deployed("rs1")
 	r := newRecipe(s.Site, s.facts)
 
+	released := r.Layout()
+	released.releases.Origin = "rs1"
+
 	var (
 		rs3      = s.Machines[2]
 		dead     = r.removeDead(rs3)
@@ -52,6 +55,7 @@ func TestDecisions(t *testing.T) {
 		backup   = find(t, r.backups(), "take a full backup")
 		issued   = AwaitCertificates(s.Site)[0]
 		password = plan.Task{Skip: isNotOrigin("shop"), Script: "drover write"}
+		follow   = joinOrigins(released)[0].Tasks[0]
 		join     = plan.Task{Inputs: []plan.Input{joinToken(rs3, "server")}, Script: "drover join $token"}
 	)
 
@@ -97,6 +101,8 @@ func TestDecisions(t *testing.T) {
 		"another's tree":         {files, answers{"cluster": whole, "files": `{"trees": [{"origin": "rs33"}]}`}, ""},
 		"an unknown origin":      {files, answers{"cluster": whole, "files": `{}`}, "rs1 has no tree shop"},
 		"the origin writes":      {password, answers{"files": `{"trees": [{"origin": "rs1"}]}`}, "write"},
+		"releases follow":        {follow, answers{"files": `{"trees": [{"origin": "rs2"}]}`}, "files move-origin shop-releases rs2"},
+		"releases stay":          {follow, answers{"files": `{"trees": [{"origin": "rs1"}]}`}, ""},
 		"a receiver does not":    {password, answers{"files": `{"trees": [{"origin": "rs2"}]}`}, ""},
 
 		"no repository":        {backup, nil, "backup run full"},

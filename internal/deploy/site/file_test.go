@@ -159,6 +159,18 @@ func TestOlderFilesAfterSeveralChanges(t *testing.T) {
 	}
 }
 
+func TestAppliedFileHasTheNewestText(t *testing.T) {
+	applied := AppliedFile{}.With(Site{File: File{Text: "old"}}, time.Time{})
+	applied = applied.With(Site{Serial: 4, File: File{Text: "new"}}, time.Time{})
+
+	stored, err := ParseAppliedFile(applied.Record())
+	must.NoError(t, err)
+
+	if stored.Text != "new" || stored.Serial != 4 || len(stored.Versions) != 1 {
+		t.Errorf("got %+v", stored)
+	}
+}
+
 func TestVersionsAreBounded(t *testing.T) {
 	var applied AppliedFile
 	for n := range 3 * keptVersions {

@@ -1,6 +1,5 @@
-# Has the functions that replace $password with $next in the files of an app's $home, and in its $releases. Only the
-# releases' $origin may change those, and $self is this machine.
-: "${home?}" "${releases?}" "${origin?}" "${self?}" "${settings?}" "${password?}" "${next?}"
+# Has the functions that replace $password with $next in the files of an app's $home, and in its $releases.
+: "${home?}" "${releases?}" "${settings?}" "${password?}" "${next?}"
 
 # The owner may have copied the password, as into .env. It goes through the environment, which other users can't read.
 export password next
@@ -18,8 +17,8 @@ scan() {
     uksort($found, fn ($a, $b) => ($a == $settings) <=> ($b == $settings)); // last, since the next run takes the password from it
     foreach ($found as $file => $text) {
         $fixed = str_contains($text, "\0") || !is_writable(dirname($file));
-        if ($action == "list" || $action == "check" && $fixed) echo "$file\n";
-        if ($action != "replace") continue;
+        if ($action == "check" && $fixed) echo "$file\n";
+        if ($action == "check") continue;
         $new = tempnam(dirname($file), ".drover-");
         @chown($new, fileowner($file));
         @chgrp($new, filegroup($file));
@@ -38,12 +37,6 @@ check() {
     if ! echo "$password" | grep -qxE '[A-Za-z0-9+/=]{24,}'; then
         echo "$settings has no password that deploy has made."
         echo "Change it yourself, and rotate with --keep-app-passwords."
-        exit 1
-    fi
-
-    if [ "$origin" != "$self" ] && [ -n "$(scan_releases list)" ]; then
-        echo "The releases have the database's password, and their origin is $origin."
-        echo "Make $self their origin first: see drover files move-origin --help"
         exit 1
     fi
 
