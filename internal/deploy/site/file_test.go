@@ -52,6 +52,16 @@ writable uploads`)
 	}
 }
 
+func TestEachWebHookIsASetting(t *testing.T) {
+	before := mustRead(t, small+"alert_webhook generic secrets/a\n")
+	after := mustRead(t, small+"alert_webhook generic secrets/b\nalert_webhook generic secrets/c\n")
+
+	got := fmt.Sprint(before.Settings().ChangesTo(after.Settings()))
+	if want := "[~ alert_webhook generic a -> b + alert_webhook generic (2) c]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 // Each administrator has the secrets and the app in another folder, and may log in another way.
 func TestSettingsAreTheSameForAllAdministrators(t *testing.T) {
 	const lines = "alert_webhook generic hook\nsite wiki {\ndomain wiki.example.org\nfolder wiki\n}\nbackup {\nkey_file key\n}\n"
