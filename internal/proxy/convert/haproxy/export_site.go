@@ -171,6 +171,8 @@ var ruleBy = map[string]string{"txn.path": "txn.rule", "txn.loose": "txn.loose_r
 
 // site picks the first block that matches, and adds the guards of all blocks.
 func (e *exporter) site(in string, blocks []*block) {
+	e.reportGaps(blocks[0], "the export logs all sites alike", gap{"access_log", blocks[0].site.Unlogged})
+
 	e.choose(in, blocks, reading{path: "txn.path"})
 	if slices.ContainsFunc(blocks, func(b *block) bool { return b.Guards.Exclusive }) {
 		e.choose(in, blocks, reading{path: "txn.loose"})
