@@ -88,9 +88,10 @@ func TestRestoreRefusesAMachineWithData(t *testing.T) {
 	for files, isBare := range map[string]bool{
 		"lib/mysql/mysql/user lib/mysql/#innodb_redo/a lib/mysql/ibdata1": true,
 		"lib/mysql/mysql/user lib/mysql/crm/customers":                    false,
+		"lib/own/crm/customers":                                           false,
 		"www/.drover-restore-1/old/index.php":                             false,
 	} {
-		machines := plantest.New(t, "")
+		machines := plantest.New(t, "my_print_defaults() { [ ! -d /var/lib/own ] || echo --datadir=/var/lib/own/; }")
 		fill(t, machines.Root+"/var", "", files)
 
 		if got := machines.Run(plan.Task{Check: true, Script: scripts("bare-guard.sh")}); (got.Err == nil) != isBare {
