@@ -36,6 +36,18 @@ func TestFuncReachesAnotherMachine(t *testing.T) {
 	}
 }
 
+func TestEventSaysThatOutputHasDetails(t *testing.T) {
+	b := newBench(t)
+
+	var last Event
+	b.Report = func(e Event) { last = e }
+	b.apply("", Task{Title: "t", Machine: "a", Script: "echo proven", Show: true, HasDetails: true})
+
+	if !last.HasDetails {
+		t.Errorf("got %+v", last)
+	}
+}
+
 func TestFuncIsRetried(t *testing.T) {
 	b := newBench(t)
 

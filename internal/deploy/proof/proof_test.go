@@ -146,3 +146,11 @@ func TestDrainedServerNeedNotAnswer(t *testing.T) {
 		t.Errorf("the proof ends with %q", task.Manual[len(task.Manual)-30:])
 	}
 }
+
+func TestBriefScreenGetsOneLineOfTheTestRestore(t *testing.T) {
+	s := site.Site{Machines: []site.Machine{{Name: "rs1", Roles: []site.Role{site.Web, site.Database, site.Backup}}}}
+
+	if task := restore(s, nil); !task.Show || !task.HasDetails {
+		t.Errorf("got %+v", task)
+	}
+}

@@ -89,6 +89,8 @@ func TestOnlyANewServerMustHaveTheSitesDebian(t *testing.T) {
 		all[name] = f
 	}
 
+	s.Machines[0].Roles = []site.Role{site.Web}
+
 	found := Check(s, all)
 	if len(found) != 1 || !strings.HasPrefix(found[0].String(), "rs1: it runs Debian 13, and rs2 runs 12") {
 		t.Errorf("got %v, want one finding about rs1", found)
