@@ -36,6 +36,7 @@ var layers = []layer{
 	{"text/english", nil},
 	{"text/units", nil},
 	{"text/glob", nil},
+	{"text/prefilter", nil},
 	{"text/walltime", nil},
 	{"text/shell", nil},
 
@@ -114,7 +115,7 @@ var layers = []layer{
 	{"proxy/front", []string{"proxy/message"}},
 	{"proxy/model", []string{"net/checker", "config", "config/parts"}},
 	{"proxy/htpasswd", []string{"sys/privsep", "proxy/model"}},
-	{"proxy/route", []string{"proxy/message", "text/english", "text/redact", "proxy/model"}},
+	{"proxy/route", []string{"proxy/message", "text/english", "text/prefilter", "text/redact", "proxy/model"}},
 	{"proxy/proxyconf", []string{"text/english", "net/checker", "config", "config/parts", "config/keyword", "proxy/model", "proxy/route", "proxy/htpasswd"}},
 	{"proxy/slots", nil},
 	{"proxy/static", []string{"proxy/slots", "sys/privsep", "proxy/model", "proxy/route"}},

@@ -27,11 +27,11 @@ func (t *Table) Bypasses() (found []Bypass) {
 		}
 
 		for _, r := range a.Site.guarded {
-			if len(r.when) != 1 || len(r.when[0].covered) == 0 || !r.guard.hasNetworks() {
+			if len(r.when) != 1 || r.when[0].covered.isEmpty() || !r.guard.hasNetworks() {
 				continue
 			}
 
-			for _, p := range r.when[0].patterns {
+			for _, p := range r.when[0].patterns.all {
 				tests[a.Site]++
 				if tests[a.Site] > mostBypassTests {
 					break

@@ -16,8 +16,8 @@ type condition struct {
 	name       string
 	not, regex bool
 	value      Template
-	patterns   []pattern
-	covered    []pattern // for a guard: the patterns of a path, and all that lies below them
+	patterns   patternList
+	covered    patternList // for a guard: the patterns of a path, and all that lies below them
 	networks   *netipx.IPSet
 	meant      []condition // for a guard: none, or what Doubts takes it to mean
 }
@@ -52,18 +52,21 @@ func (t *Table) compileConditions(s *Site, list []model.Condition) ([]condition,
 			return nil, fmt.Errorf("%q: a rule can't test this", from.On)
 		}
 
+		var patterns, covered []pattern
 		for _, text := range from.Patterns {
 			p, err := compileEither(text, from.Regex, fold)
 			if err != nil {
 				return nil, err
 			}
 
-			c.patterns = append(c.patterns, p)
+			patterns = append(patterns, p)
 			if c.on == model.Path && !c.not && !c.regex {
-				c.covered = append(c.covered, coveredBy(p)...)
+				covered = append(covered, coveredBy(p)...)
 			}
 		}
 
+		c.patterns = newPatternList(patterns)
+		c.covered = newPatternList(covered)
 		compiled[i] = c
 	}
 
@@ -92,7 +95,7 @@ func coveredBy(p pattern) []pattern {
 
 // accepts reports whether one value that is present matches.
 func (c *condition) accepts(value string) bool {
-	return len(c.patterns) == 0 || matchAny(c.patterns, value)
+	return c.patterns.isEmpty() || c.patterns.match(value)
 }
 
 // holds reports whether the condition holds under our reading of the request.
@@ -117,13 +120,13 @@ func (c *condition) matches(v *view) bool {
 
 	case model.Value:
 		text := c.value.Expand(v.Request)
-		return text != "" && len(c.patterns) == 0 || matchAny(c.patterns, text)
+		return text != "" && c.patterns.isEmpty() || c.patterns.match(text)
 
 	case model.Source:
 		return c.networks.Contains(v.client)
 
 	case model.Query:
-		return v.Query != "" && len(c.patterns) == 0 || matchAny(c.patterns, v.Query)
+		return v.Query != "" && c.patterns.isEmpty() || c.patterns.match(v.Query)
 
 	case model.Cookie:
 		cookies := cookieScanner{fields: v.Header}
@@ -155,8 +158,8 @@ func (c *condition) mayHold(v *view, path string) bool {
 	switch {
 	case c.meant != nil && c.meant[0].mayHold(v, path):
 		return true
-	case c.on == model.Path && len(c.covered) > 0:
-		return matchAny(c.covered, path)
+	case c.on == model.Path && !c.covered.isEmpty():
+		return c.covered.match(path)
 	case c.on == model.Path:
 		return c.holdsFor(path)
 	case c.holds(v):

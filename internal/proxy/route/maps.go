@@ -13,7 +13,8 @@ type valueMap struct {
 	patterns     []pattern
 	values       []Template
 	exact        map[string]int // 1 + the first case for each text without wildcards, in lower case, so that a long list is quick
-	others       []int
+	others       patternList
+	otherCases   []int // the case of each pattern in others
 
 	needsResponse bool
 }
@@ -50,14 +51,20 @@ func (t *Table) compileMap(s *Site, from *model.Map) (*valueMap, error) {
 		m.values = append(m.values, c.text(line.Value))
 
 		if line.Regex || len(p.tokens) != 1 || p.tokens[0].literal == "" {
-			m.others = append(m.others, i)
+			m.otherCases = append(m.otherCases, i)
 		} else if key := lowerASCII(p.tokens[0].literal); m.exact[key] == 0 {
 			m.exact[key] = i + 1
 		} else {
-			m.others = append(m.others, i)
+			m.otherCases = append(m.otherCases, i)
 		}
 	}
 
+	others := make([]pattern, len(m.otherCases))
+	for j, i := range m.otherCases {
+		others[j] = m.patterns[i]
+	}
+
+	m.others = newPatternList(others)
 	m.needsResponse = slices.ContainsFunc(append([]Template{m.of, m.fallback}, m.values...), s.NeedsResponse)
 	return m, c.err
 }
@@ -89,10 +96,9 @@ func (s *Site) mapValue(name string, r *Request, c context, raw bool) string {
 		found = i
 	}
 
-	for _, i := range m.others {
-		if i < found && r.capture(&m.patterns[i], text, m.of) {
-			found = i
-		}
+	matchesEarlier := func(j int) bool { return m.otherCases[j] < found && r.capture(&m.others.all[j], text, m.of) }
+	if j := m.others.first(text, matchesEarlier); j >= 0 {
+		found = m.otherCases[j]
 	}
 
 	if found == len(m.patterns) {

@@ -193,12 +193,3 @@ func equalFold(a, b string) bool {
 	}
 	return true
 }
-
-func matchAny(patterns []pattern, text string) bool {
-	for i := range patterns {
-		if patterns[i].match(text) {
-			return true
-		}
-	}
-	return false
-}

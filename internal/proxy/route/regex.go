@@ -108,10 +108,6 @@ func (r *rule) capture(v *view) {
 			of = c.value
 		}
 
-		for j := range c.patterns {
-			if v.capture(&c.patterns[j], text, of) {
-				break
-			}
-		}
+		c.patterns.first(text, func(j int) bool { return v.capture(&c.patterns.all[j], text, of) })
 	}
 }
