@@ -30,16 +30,17 @@ type entry struct {
 func all(l load) []entry { return []entry{{nginx, l}, {haproxy, l}, {drover, l}} }
 
 var rows = []row{
-	{"plain", 1.1, []entry{{nginx, plain}, {haproxy, plain}, {droverStandard, plain}, {drover, plain}}},
+	{"plain", 1.05, []entry{{nginx, plain}, {haproxy, plain}, {droverStandard, plain}, {drover, plain}}},
 	{"TLS", 1.05, all(secure)},
 	{"HTTP/2", 1.0, []entry{{nginx, http2}, {haproxy, http2}, {droverStandard, http2}, {drover, http2}}},
 	{"100 KB", 1.0, []entry{{nginx, large}, {nginxDefault, large}, {haproxy, large}, {drover, large}}},
 	{"cache hit", 0.7, []entry{{nginx, plain}, {drover, cached}}},
 	{"access log", 1.25, []entry{{nginxLog, logged}, {droverLog, logged}}},
 	{"new TLS", 1.25, []entry{{nginxHandshake, handshake}, {drover, handshake}}},
-	{"local file", 1.25, []entry{{nginxFiles, plain}, {droverFiles, plain}}},
+	{"local file", 1.1, []entry{{nginxFiles, plain}, {droverFiles, plain}}},
 	{"local file, 1 MB", 1.25, []entry{{nginxFiles, huge}, {droverFiles, huge}}},
-	{"FastCGI", 1.25, []entry{{nginxPHP, script}, {droverPHP, script}}},
+	{"FastCGI", 1.1, []entry{{nginxPHP, script}, {droverPHP, script}}},
+	{"600 expressions", 1.0, []entry{{nginxRobots, screened}, {droverRobots, screened}}},
 	{"10,000 sites", 1.1, []entry{{drover, plain}, {droverSites, plain}}},
 	{"all CPUs", 0, []entry{{nginx, plain}, {droverFree, plain}}},
 }

@@ -20,6 +20,7 @@ type load struct {
 	http2    bool
 	hit      bool // the proxy must answer from its cache
 	logged   bool // the proxy must write an access log
+	screened bool // the proxy must refuse robots
 	single   bool // each request has a connection of its own
 }
 
@@ -33,6 +34,7 @@ var (
 	logged    = load{path: plain.path, size: plain.size, requests: 16_000, logged: true}
 	handshake = load{path: plain.path, size: plain.size, requests: 1_600, tls: true, single: true}
 	huge      = load{path: "/styles/vast.css", size: 1 << 20, requests: 1_600}
+	screened  = load{path: plain.path, size: plain.size, requests: 8_000, screened: true}
 	script    = load{path: "/shop/basket.php", size: plain.size, requests: 8_000}
 )
 

@@ -73,6 +73,10 @@ func (b *bench) verify(t *testing.T, p *process, l load) {
 			t.Fatalf("cache hit: %v, want %v", hit, l.hit)
 		}
 	}
+
+	if l.screened {
+		verifyRobots(t, p, l)
+	}
 }
 
 // verifyLog checks that the access log has a line for each request. It waits, as both proxies gather lines.
