@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/drover-lvs/drover/internal/deploy/site"
 )
 
 // largeAside is the size in MiB from which status names a folder with data that Drover has set aside.
@@ -11,6 +13,10 @@ const largeAside = 100
 
 // asideScript prints the size and name of each such folder.
 const asideScript = `du -sm /var/backups/drover-* 2>/dev/null | sed 's/^/aside /'
+`
+
+// rotationScript prints a line if logrotate's timer does not run. An owner who wants all logs has masked it.
+const rotationScript = `systemctl is-active --quiet logrotate.timer || [ "$(systemctl is-enabled logrotate.timer)" = masked ] || echo unrotated
 `
 
 const onlyCopy = "Drover never deletes that, because it may be an only copy."
@@ -21,6 +27,13 @@ func (s *Status) addAside(machine, line string) {
 	var folder string
 	if _, err := fmt.Sscan(line, &size, &folder); err == nil && size >= largeAside {
 		addOnce(&s.Notices, fmt.Sprintf("%s has %d MiB in %s. %s", machine, size, folder, onlyCopy))
+	}
+}
+
+// addUnrotated adds a notice if a machine without logrotate's timer has a web server from deploy.
+func (s *Status) addUnrotated(c *contact) {
+	if c.Has(site.Web) && c.facts.Applied.App != site.None {
+		addOnce(&s.Notices, "Nothing rotates the logs on "+c.Name+", so they can fill its disk: run drover deploy apply.")
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/drover-lvs/drover/internal/deploy/site"
 	"github.com/drover-lvs/drover/internal/deploy/survey"
 )
 
@@ -21,6 +22,23 @@ func TestStatusNamesWhatOnlyTheOwnerDeletes(t *testing.T) {
 		"The binary logs on rs13 never expire: set binlog_expire_logs_seconds there.",
 		"rs13 has 100 MiB in /var/backups/drover-mariadb. " + onlyCopy,
 	}
+	if diff := cmp.Diff(want, s.Notices); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestStatusNamesUnrotatedLogsOfItsOwnWebServers(t *testing.T) {
+	v := session()
+	director, web := v.contacts[0], v.contacts[2]
+
+	var s Status
+	s.add(v.Site, director, "unrotated\n")
+	s.add(v.Site, web, "unrotated\n")
+
+	web.facts.Applied.App = site.None
+	s.addUnrotated(v.contacts[3])
+
+	want := []string{"Nothing rotates the logs on rs13, so they can fill its disk: run drover deploy apply."}
 	if diff := cmp.Diff(want, s.Notices); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

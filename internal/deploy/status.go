@@ -71,7 +71,7 @@ const (
 const statusScript = `set +e
 cat ` + recipe.JobResults + `/* | sed 's/^/job /'
 find /run/drover-cron -type f -mmin +5 -printf 'running %f, since %TF %TR\n'
-` + asideScript + `[ -n "$(ls ` + plan.State + `/undo)" ] && echo run unfinished
+` + asideScript + rotationScript + `[ -n "$(ls ` + plan.State + `/undo)" ] && echo run unfinished
 printf 'backups %s\n' "$(timeout 60 drover backup list --json | tr -d '\n')"
 printf 'director %s\n' "$(timeout 15 drover status --json | tr -d '\n')"
 `
@@ -184,6 +184,8 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 			addOnce(&s.Notices, c.Name+" is still running the job "+value+". Its next runs are skipped.")
 		case "aside":
 			s.addAside(c.Name, value)
+		case "unrotated":
+			s.addUnrotated(c)
 		case "problem":
 			s.problem("%s: %s", c.Name, value)
 		case "run":

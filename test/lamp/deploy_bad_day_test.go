@@ -115,10 +115,23 @@ func TestSoakDeployBadDay(t *testing.T) {
 	next(`(?s)send a test alert.*keys are new`)
 	awaitSuccess(t, s, "rs4", "grep 'rs[45]' /var/www/blog/wp-content/uploads/ticks")
 	expectText(t, deploy(t, s, "drover deploy status; drover deploy rollback"), `(?s)All is well.*Release 1 is live`)
+	expectUnrotatedLogsNamed(t, s)
 
 	if len(blocks) > 0 {
 		t.Errorf("not typed: %s", blocks)
 	}
+}
+
+// expectUnrotatedLogsNamed checks that status names a timer of logrotate that is stopped, and not one that the owner has masked.
+func expectUnrotatedLogsNamed(t *testing.T, s lamp.Site) {
+	run(t, s, "rs4", "systemctl stop logrotate.timer")
+	run(t, s, "rs5", "systemctl mask --now logrotate.timer")
+
+	if status := deploy(t, s, "drover deploy status"); !strings.Contains(status, "logs on rs4") || strings.Contains(status, "logs on rs5") {
+		t.Error("status must name the logs of rs4 alone")
+	}
+
+	deploy(t, s, "drover deploy apply; [ $(drover deploy status | grep -c 'Nothing rotates') = 0 ]")
 }
 
 // allowVault lets root on a machine log in to the vault.
