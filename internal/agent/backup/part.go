@@ -29,6 +29,7 @@ type part struct {
 	changed chan struct{} // closed when config is replaced
 	state   PartState
 	ended   map[string]time.Time // by task: when the last backup or verify ended
+	shipped time.Time            // when the last copy of the binary logs ended well, also if no backup needed any
 }
 
 // PartState is the status of the agent's backup part: a summary of the repository, the running job, and any problems.
@@ -191,10 +192,25 @@ func (p *part) shipper(s *Site) turn {
 		}
 
 		err := s.ship(ctx, shipper)
-		if err == nil && shipper.Active() {
-			p.update(func(state *PartState) { state.Shipped = s.Now() })
+		if err == nil {
+			p.update(func(state *PartState) {
+				p.shipped = time.Now()
+				if shipper.Active() {
+					state.Shipped = s.Now()
+				}
+			})
 		}
 
 		return s.MariaDB.LogsEvery, err
 	}
+}
+
+// LacksLogs reports whether the repository may lack binary logs of this machine, apart from those of the last moments.
+// That holds from the agent's start until a copy has ended well, and while the copies fail or hang.
+func (p *part) LacksLogs() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	db := p.config.MariaDB
+	return db != nil && db.LogsEvery > 0 && time.Since(p.shipped) > 3*db.LogsEvery
 }

@@ -52,6 +52,8 @@ type Config struct {
 	NeverAlone    bool // with AutoFailover: writes wait for a replica, however long
 	FailoverLimit decide.Limit
 
+	KeepNeededLogs bool
+
 	VerifyEvery time.Duration // 0: never
 	VerifySkip  []glob.Pattern
 
@@ -103,6 +105,9 @@ var keywords = keyword.Table[Config]{
 	}),
 	keyword.Of("drain_timeout", "TIME", "how long a switchover lets open connections finish, while new ones wait; at most 10s; default 5s",
 		readDrainTimeout, func(c *Config) *time.Duration { return &c.DrainTimeout }),
+	keyword.Switch("keep_needed_logs", "binary logs don't expire while another server or this machine's backups may lack them; default off", func(c *Config) *bool {
+		return &c.KeepNeededLogs
+	}),
 	keyword.Duration("verify_every", "how often the primary's agent compares the replicas with it, such as 24h; default never", func(c *Config) *time.Duration {
 		return &c.VerifyEvery
 	}),

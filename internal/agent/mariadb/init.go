@@ -134,7 +134,9 @@ func (c *Cluster) configure(ctx context.Context, plan *Plan, before *original) e
 		}
 	}
 
-	if err := writeText(c.config.SettingsFile, 0o644, optionFile(c.self.dialect, plan.settings)); err != nil {
+	old, _ := os.ReadFile(c.config.SettingsFile) // the first init finds none
+	keepsLogs, _ := findKeepOption(string(old))
+	if err := writeText(c.config.SettingsFile, 0o644, optionFile(c.self.dialect, plan.settings)+keepsLogs); err != nil {
 		return err
 	}
 

@@ -139,6 +139,8 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 		long.running.Wait()
 	}()
 
+	logs := logKeeper{name: c.self.Name, file: config.SettingsFile, emit: p.host.Emit}
+
 	var beat time.Duration
 	var beatAt time.Time
 	for ok := true; ok && p.config.Load() == config; ok = sleep.For(ctx, watchEvery) == nil {
@@ -168,6 +170,8 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 		} else if done.state != "" {
 			p.host.Emit(daemon.Event{State: done.state, Subject: name, Message: name + " " + done.message})
 		}
+
+		status.Problems = append(status.Problems, logs.keep(ctx, c.self, p.whoNeedsLogs(config, &status))...)
 
 		if err := *p.vipErr.Load(); err != nil {
 			status.Problems = append(status.Problems,
