@@ -46,7 +46,10 @@ func (s *Status) addDatabaseGrowth(c *contact) {
 		addOnce(&s.Notices, fmt.Sprintf("A restore has left %s in the database. %s", strings.Join(aside, ", "), onlyCopy))
 	}
 
-	if c.facts.Database.KeepsAllLogs {
+	switch d := c.facts.Database; {
+	case d.KeepsAllLogs && d.LogsNeeded:
+		addOnce(&s.Notices, c.Name+" keeps all binary logs until the replicas and the backups have caught up, so its disk can fill.")
+	case d.KeepsAllLogs:
 		addOnce(&s.Notices, "The binary logs on "+c.Name+" never expire: set binlog_expire_logs_seconds there.")
 	}
 }

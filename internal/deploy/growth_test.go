@@ -17,10 +17,14 @@ func TestStatusNamesWhatOnlyTheOwnerDeletes(t *testing.T) {
 	var s Status
 	s.add(v.Site, c, "aside 99\t/var/backups/drover-deploy\naside 100\t/var/backups/drover-mariadb\n")
 
+	v.contacts[3].facts.Database = survey.Database{KeepsAllLogs: true, LogsNeeded: true}
+	s.addDatabaseGrowth(v.contacts[3])
+
 	want := []string{
 		"A restore has left drover_old_1, drover_copy_2 in the database. " + onlyCopy,
 		"The binary logs on rs13 never expire: set binlog_expire_logs_seconds there.",
 		"rs13 has 100 MiB in /var/backups/drover-mariadb. " + onlyCopy,
+		"rs114 keeps all binary logs until the replicas and the backups have caught up, so its disk can fill.",
 	}
 	if diff := cmp.Diff(want, s.Notices); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

@@ -90,9 +90,15 @@ func TestSoakDeployBadDay(t *testing.T) {
 
 	next(`(?s)Release 2 is live.*rs1 gets no visitors`)
 	visitors.expectNoFailure("the rollback")
+
+	// With this period, the agent suspends expiry after a minute instead of an hour.
+	run(t, s, "rs2", "mariadb -e 'SET GLOBAL binlog_expire_logs_seconds=600'")
+	awaitSuccess(t, s, lab.Client, "{ drover deploy status || true; } | grep 'rs2 keeps all binary logs'")
+
 	must.NoError(t, s.StartServer(t.Context(), "rs1"))
 	expectOnlyVersion(t, s, vipURL, "good", "rs1")
 	awaitSuccess(t, s, lab.Client, "drover deploy apply --check; drover deploy status")
+	awaitSuccess(t, s, "rs2", "mariadb -Ne 'SELECT @@binlog_expire_logs_seconds' | grep -x 600")
 
 	expectText(t, deploy(t, s, "! drover deploy restore"), "needs bare machines")
 	expectText(t, deploy(t, s, `sed 's/^\(machine 192.0.2.1\)1/\14/; s/^\(machine 192.0.2.1\)3/\15/; /^machine 192.0.2.12/d' site.conf >same.conf

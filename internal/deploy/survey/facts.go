@@ -122,6 +122,7 @@ type Database struct {
 
 	NeedsPassword bool // root logs in only with the password in /root/.my.cnf
 	KeepsAllLogs  bool // its binary logs never expire
+	LogsNeeded    bool // the agent has suspended their expiry
 }
 
 // Machines has the facts of a site's machines, by the machine's name.

@@ -40,6 +40,7 @@ removed
 consolestopped
 agent {"parts": [{"name": "files", "status": []}, {"name": "directors", "status": {"leaving": true}}]}
 logs_expire 0
+logs_needed yes
 profile module headers
 releases blog 010 10 9 lost+found
 source 9 60
@@ -59,7 +60,7 @@ trees
 		Interface: "eth0", Packages: map[string]string{}, Addresses6: got.Addresses6, Zone: "+0100 +0200", Unsynchronized: true, Container: true,
 		Drover: Drover{Damaged: true}, Origin: "rs1", FilesKey: "ssh-ed25519 AAAA", Files: []string{"site.pem"}, Profile: []string{"module headers"},
 		Switch: &Switch{"wiki", 3, 2}, Absent: map[string]string{"rs2": "TOKEN"}, CaughtUp: []string{"OLD"},
-		Removed: true, ConsoleStopped: true, Drained: true, Database: Database{KeepsAllLogs: true},
+		Removed: true, ConsoleStopped: true, Drained: true, Database: Database{KeepsAllLogs: true, LogsNeeded: true},
 		Recipient: "age1a", AppliedAt: time.Unix(180, 0),
 		Releases: []Releases{
 			{"blog", "rs2", 10, []int{9, 10}, map[int]Source{9: {time.Unix(60, 0), ""}, 10: {time.Unix(120, 0), "abc+changes"}}},

@@ -151,7 +151,7 @@ func parse(text string) (Facts, error) {
 			f.Recipient = words[0]
 		case "installed":
 			err = json.Unmarshal([]byte(value), &f.Drover.Installed)
-		case "dbserver", "read_only", "needs_password", "logs_expire", "database":
+		case "dbserver", "read_only", "needs_password", "logs_expire", "logs_needed", "database":
 			f.Database.add(key, value)
 		case "zone":
 			f.Zone = value
@@ -281,6 +281,9 @@ func (d *Database) add(key, value string) {
 
 	case key == "logs_expire":
 		d.KeepsAllLogs = value == "0"
+
+	case key == "logs_needed":
+		d.LogsNeeded = true
 
 	case value == "drover":
 		d.Managed = true

@@ -71,6 +71,7 @@ if [ -n "$server" ] && [ -n "$client" ] && read_only=$(sql 'SELECT @@read_only +
   echo "read_only $read_only"
   timeout 10 "$client" --no-defaults --socket "$(sql 'SELECT @@socket')" --execute 'DO 1' || echo "needs_password yes"
   sql 'SELECT @@binlog_expire_logs_seconds' | each logs_expire
+  grep -qs '^binlog_expire_logs_seconds' /etc/mysql/*.conf.d/*-drover.cnf && echo "logs_needed yes"
   sql 'SHOW DATABASES' | each database
 fi
 
