@@ -7,18 +7,20 @@ import (
 	"github.com/drover-lvs/drover/internal/text/prefilter"
 )
 
-// longList is the number of patterns from which a filter costs less than trying each.
-const longList = 8
+// longList is the number of patterns from which a list gets a filter, even if each of them is quick.
+const longList = 16
 
 // A patternList is searched for the first pattern that matches. A list of robots has hundreds.
 type patternList struct {
 	all    []pattern
-	filter *prefilter.Filter // nil if trying each pattern is quicker
+	scans  bool              // a pattern is tried at each offset of a text
+	filter *prefilter.Filter // nil if trying each pattern is always quicker
 }
 
 func newPatternList(patterns []pattern) patternList {
-	if len(patterns) < longList && !slices.ContainsFunc(patterns, pattern.isSlow) {
-		return patternList{all: patterns}
+	l := patternList{all: patterns, scans: slices.ContainsFunc(patterns, pattern.scans)}
+	if !l.scans && len(patterns) < longList {
+		return l
 	}
 
 	literals := make([]prefilter.Literals, len(patterns))
@@ -26,12 +28,15 @@ func newPatternList(patterns []pattern) patternList {
 		literals[i] = p.literals()
 	}
 
-	return patternList{patterns, prefilter.New(literals)}
+	l.filter = prefilter.New(literals)
+	return l
 }
 
-// first returns the index of the first pattern for which match reports true, or -1. It skips patterns that can't match the text.
+// first returns the index of the first pattern for which match reports true, or -1. It may skip patterns that can't match
+// the text.
 func (l *patternList) first(text string, match func(i int) bool) int {
-	if l.filter != nil {
+	// The filter reads the whole text, and a byte costs it about as much as a pattern such as /admin/* costs to try.
+	if l.filter != nil && (l.scans || len(text) < len(l.all)) {
 		return l.filter.First(text, match)
 	}
 
@@ -51,10 +56,10 @@ func (l *patternList) match(text string) bool {
 
 func (l *patternList) isEmpty() bool { return len(l.all) == 0 }
 
-// isSlow reports whether the pattern is a regular expression that package regexp tries at each offset of a text.
-func (p pattern) isSlow() bool {
+// scans reports whether the pattern is tried at each offset of any text, as *bot* is, and as *.php is not.
+func (p pattern) scans() bool {
 	if p.regex == nil {
-		return false
+		return len(p.tokens) > 2 && p.tokens[0].star
 	}
 
 	prefix, _ := p.regex.LiteralPrefix()

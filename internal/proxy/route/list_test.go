@@ -3,6 +3,7 @@ package route
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -37,8 +38,10 @@ func TestListsSkipPatternsThatCannotMatch(t *testing.T) {
 		copies     int
 		wantTried  int
 	}{
-		{"a short list of globs", "*a*robot*b", false, longList - 1, longList - 1},
-		{"a long list of globs", "*a*robot*b", false, longList, 0},
+		{"a glob that scans", "*a*robot*b", false, 1, 0},
+		{"a suffix", "*robot", false, 1, 1},
+		{"a short list", "/a/*/robot/*", false, longList - 1, longList - 1},
+		{"a long list", "/a/*/robot/*", false, longList, 0},
 		{"an anchored expression", "^.*robot", true, 1, 1},
 		{"an expression with a prefix", "robot.*", true, 1, 1},
 		{"one alternation", "^robot|spider", true, 1, 0},
@@ -56,6 +59,15 @@ func TestListsSkipPatternsThatCannotMatch(t *testing.T) {
 		if tried != row.wantTried {
 			t.Errorf("%s: tried %d patterns, want %d", row.name, tried, row.wantTried)
 		}
+	}
+}
+
+func TestListsOfPrefixesDoNotReadALongText(t *testing.T) {
+	p := must.Get(compilePattern("/admin/*", false))
+	list := newPatternList(slices.Repeat([]pattern{p}, longList))
+
+	if got := list.first(strings.Repeat("a", longList), func(int) bool { return true }); got != 0 {
+		t.Errorf("got %d: the filter has run", got)
 	}
 }
 

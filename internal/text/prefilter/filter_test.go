@@ -24,6 +24,7 @@ func TestOfRegexp(t *testing.T) {
 		`(spider){2,}`:               {"SPIDER"},
 		`a(spider){0,2}`:             {"A"},
 		`curl|\d+`:                   {"0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "CURL"},
+		`[^\x00-\x{10ffff}][^a]bot`:  {"BOT"},
 		`curl|.`:                     {"", "CURL"},
 		`agent[a-z]x`:                {"AGENT"},
 		`internal[ab].*external`:     {"EXTERNAL"},

@@ -130,7 +130,8 @@ func appendClass(prefixes []string, ranges []rune) (texts []string, ok bool) {
 		}
 	}
 
-	return texts, true
+	// An empty class matches nothing. Without a text, no later class would reach the limit.
+	return texts, len(texts) > 0
 }
 
 // appendBranches is appendMatches for an alternation.
