@@ -82,6 +82,7 @@ func New(o Options) (*Daemon, error) {
 			Emit:     emit,
 			Snapshot: d.Snapshot,
 			Settings: d.settings,
+			InForce:  d.isInForce,
 			Part:     d.partNamed,
 			Audit:    d.audit,
 		})
@@ -192,9 +193,8 @@ func (d *Daemon) apply(blocks map[string]block) error {
 	var failed []error
 	for _, r := range d.runners {
 		b := blocks[r.kind.Name]
-		mark := filepath.Join(d.options.State, r.kind.Name, "in-force")
-		_, err := os.Stat(mark)
-		switch marked := err == nil; {
+		mark := d.markOf(r.kind.Name)
+		switch marked := d.isInForce(r.kind.Name); {
 		case b.settings != nil:
 			failed = append(failed, os.WriteFile(mark, nil, 0o600))
 			r.set(d.ctx, b.settings)
@@ -217,6 +217,14 @@ func (d *Daemon) apply(blocks map[string]block) error {
 	}
 
 	return errors.Join(failed...)
+}
+
+// markOf returns the file that exists while a part is in force. It outlasts a restart.
+func (d *Daemon) markOf(part string) string { return filepath.Join(d.options.State, part, "in-force") }
+
+func (d *Daemon) isInForce(part string) bool {
+	_, err := os.Stat(d.markOf(part))
+	return err == nil
 }
 
 func (d *Daemon) partNamed(name string) any {

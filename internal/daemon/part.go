@@ -43,6 +43,8 @@ type Host struct {
 	Snapshot func() Snapshot
 	// Settings returns the settings that a part runs with, or nil. Never call it from Set or Status.
 	Settings func(part string) any
+	// InForce reports whether a part has had settings, and has not been removed since. Its block may be broken today.
+	InForce func(part string) bool
 	// Part returns another part, or nil. The caller declares the small interface that it needs from it.
 	Part func(name string) any
 	// Audit records a change that did not come through the daemon's socket.

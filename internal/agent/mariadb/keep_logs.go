@@ -6,6 +6,7 @@ import (
 	"log/slog"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
@@ -42,11 +43,21 @@ func (p *part) whoNeedsLogs(config *Config, status *Status) string {
 		}
 	}
 
-	if b, ok := p.host.Part("backup").(backups); ok && p.host.Settings("backup") != nil && b.LacksLogs() {
+	if p.backupsLackLogs() {
 		return "the backups"
 	}
 
 	return ""
+}
+
+func (p *part) backupsLackLogs() bool {
+	b, ok := p.host.Part("backup").(backups)
+	if !ok || !p.host.InForce("backup") {
+		return false
+	}
+
+	// The part has no settings while the agent starts, and while its block has a mistake.
+	return p.host.Settings("backup") == nil || b.LacksLogs()
 }
 
 // A logServer is the session with the server whose logs are kept.
@@ -62,7 +73,6 @@ type logKeeper struct {
 	emit func(daemon.Event)
 
 	neededSince time.Time
-	expiring    bool // expiry is known not to be suspended
 }
 
 // keep suspends or resumes expiry on the local server s, and returns a problem if that fails. neededBy is the result of
@@ -111,15 +121,16 @@ func (k *logKeeper) suspend(ctx context.Context, s logServer, neededBy string) e
 		return err
 	}
 
-	switch option, former := findKeepOption(string(text)); {
-	case option == "":
-		// The file comes first, because the statement loses the period.
-		k.expiring = false
-		if err := writeText(k.file, 0o644, string(text)+fmt.Sprintf(keepOption, period)); err != nil {
-			return err
-		}
-	case former != period:
-		return nil // the operator has set another period since, perhaps to save the disk
+	// An operator who has set a shorter period since wants to save the disk.
+	option, former := findKeepOption(string(text))
+	if period < former {
+		return nil
+	}
+
+	// The file comes first, because the statement loses the period.
+	settings := strings.Replace(string(text), option, "", 1) + fmt.Sprintf(keepOption, period)
+	if err := writeText(k.file, 0o644, settings); err != nil {
+		return err
 	}
 
 	if err := s.Do(ctx, "keep its binary logs", "SET GLOBAL binlog_expire_logs_seconds=0"); err != nil {
@@ -137,14 +148,9 @@ func (k *logKeeper) suspend(ctx context.Context, s logServer, neededBy string) e
 }
 
 func (k *logKeeper) resume(ctx context.Context, s logServer) error {
-	if k.expiring {
-		return nil
-	}
-
 	text, _ := os.ReadFile(k.file) // without the file, nothing is suspended
 	option, former := findKeepOption(string(text))
 	if option == "" {
-		k.expiring = true
 		return nil
 	}
 
@@ -156,12 +162,23 @@ func (k *logKeeper) resume(ctx context.Context, s logServer) error {
 		return err
 	}
 
-	if err := writeText(k.file, 0o644, keepOptionPattern.ReplaceAllString(string(text), "")); err != nil {
+	if err := dropKeepOption(k.file); err != nil {
 		return err
 	}
 
 	k.emit(daemon.Event{State: "EXPIRES_LOGS", Subject: k.name, Message: k.name + " lets its binary logs expire again"})
 	return nil
+}
+
+// dropKeepOption removes keepOption from a settings file, if the file exists and has it.
+func dropKeepOption(file string) error {
+	text, _ := os.ReadFile(file) // without the file, there is nothing to remove
+	option, _ := findKeepOption(string(text))
+	if option == "" {
+		return nil
+	}
+
+	return writeText(file, 0o644, strings.Replace(string(text), option, "", 1))
 }
 
 // expiryPeriod returns the seconds after which the server deletes a binary log, or 0 for never.

@@ -108,6 +108,11 @@ func TestKeeperLeavesTheOperatorsPeriod(t *testing.T) {
 		r.server.period = "864000"
 		r.expect(keepLogsAfter, "db2", "0", true)
 
+		r.server.period = "2592000"
+		r.expect(keepLogsAfter, "db2", "0", true)
+		r.expect(0, "", "2592000", false)
+		r.expect(keepLogsAfter, "db2", "0", true)
+
 		r.server.period = "3600"
 		r.expect(keepLogsAfter, "db2", "3600", true)
 		r.expect(0, "", "3600", false)
@@ -128,6 +133,17 @@ func TestKeeperRepeatsAFailedStep(t *testing.T) {
 	})
 }
 
+func TestRemoveLetsLogsExpire(t *testing.T) {
+	withKeeper(t, "864000", func(r *keeperRig) {
+		r.expect(keepLogsAfter, "db2", "0", true)
+
+		p := part{host: daemon.Host{State: r.t.TempDir()}}
+		p.Set(Config{SettingsFile: r.file})
+		must.NoError(r.t, p.Remove())
+		r.expect(0, "", "0", false)
+	})
+}
+
 type lackingBackups bool
 
 func (b lackingBackups) LacksLogs() bool { return bool(b) }
@@ -137,9 +153,10 @@ func TestWhoNeedsLogs(t *testing.T) {
 	current := ServerStatus{Role: RoleReplica, Replicating: true, Lag: new(30.0)}
 
 	for name, row := range map[string]struct {
-		other                   ServerStatus
-		off, lacking, noBackups bool
-		want                    string
+		other                  ServerStatus
+		off, lacking           bool
+		noBackups, brokenBlock bool
+		want                   string
 	}{
 		"a current replica":       {other: current},
 		"the primary":             {other: ServerStatus{Role: RolePrimary}},
@@ -149,12 +166,14 @@ func TestWhoNeedsLogs(t *testing.T) {
 		"an unknown lag":          {other: ServerStatus{Role: RoleReplica, Replicating: true}, want: "db2"},
 		"backups that fail":       {other: current, lacking: true, want: "the backups"},
 		"backups that were ended": {other: current, lacking: true, noBackups: true},
+		"a broken backup block":   {other: current, brokenBlock: true, want: "the backups"},
 		"without the keyword":     {other: ServerStatus{Role: RoleDown}, lacking: true, off: true},
 	} {
 		p := part{host: daemon.Host{
-			Part: func(string) any { return lackingBackups(row.lacking) },
+			Part:    func(string) any { return lackingBackups(row.lacking) },
+			InForce: func(string) bool { return !row.noBackups },
 			Settings: func(string) any {
-				if row.noBackups {
+				if row.noBackups || row.brokenBlock {
 					return nil
 				}
 				return struct{}{}

@@ -56,10 +56,16 @@ func (p *part) Routes() []control.Route {
 	return []control.Route{control.Typed(op, func(context.Context, control.None) (Status, error) { return *p.status.Load(), nil }), p.stepDownRoute()}
 }
 
-// Remove removes the VIPs from this machine. Replication continues.
+// Remove removes the VIPs from this machine. Replication continues. If the expiry of binary logs is suspended, it resumes
+// at the server's next start.
 func (p *part) Remove() error {
+	config := p.config.Load()
+	if config == nil { // drover agent --clear reads no configuration
+		config = new(installedDefaults())
+	}
+
 	_, err := holdVIPs(p.host.State, nil)
-	return err
+	return errors.Join(err, dropKeepOption(config.SettingsFile))
 }
 
 // Run watches the servers and holds the VIPs until ctx ends. It reports a problem until drover mariadb init has run.
