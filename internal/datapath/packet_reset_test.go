@@ -118,6 +118,33 @@ func TestResetHalfOpen(t *testing.T) {
 	}
 }
 
+// TestResetSparesTheNextConnection: a client that has died leaves its marked entry behind, and uses the port again later.
+func TestResetSparesTheNextConnection(t *testing.T) {
+	r := newScene(t)
+	for _, fam := range families {
+		syn := fam.request(lvs.TCP, routePort)
+		ack := syn
+		ack.flags = "A"
+
+		r.receive(r.front, syn.frame(t))
+		r.receive(r.front, ack.frame(t))
+		must.Get(r.table.Reset(fam.service(lvs.TCP, routePort), fam.destination(routePort, lvs.DirectRoute, 1).Addr))
+
+		// This host is a real server too, and the MASTER has scheduled the new connection to it.
+		must.NoError(t, r.table.SetStandby(fam.vip, true))
+		r.passes("the SYN on standby", r.front, syn.frame(t))
+		r.passes("the ACK on standby", r.front, ack.frame(t))
+
+		must.NoError(t, r.table.SetStandby(fam.vip, false))
+		r.wants("the old connection's ACK", r.front, ack.frame(t), xdpRedirect, resetOf(t, ack))
+		r.wants("the SYN", r.front, syn.frame(t), xdpRedirect, fam.toServer(syn, lvs.DirectRoute).frame(t))
+		r.wants("the ACK", r.front, ack.frame(t), xdpRedirect, fam.toServer(ack, lvs.DirectRoute).frame(t))
+
+		must.Get(r.table.Reset(fam.service(lvs.TCP, routePort), fam.destination(routePort, lvs.DirectRoute, 1).Addr))
+		r.wants("a SYN right after the mark", r.front, syn.frame(t), xdpRedirect, fam.toServer(syn, lvs.DirectRoute).frame(t))
+	}
+}
+
 // TestResetUDP: a datagram of a connection that is to be ended is scheduled anew.
 func TestResetUDP(t *testing.T) {
 	r := newScene(t)

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x7158651e
+	directorCRC = 0xc4287a4e
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x3691ce0aa789812d
+	directorSum = 0x5bb5bb0609969e7d
 )

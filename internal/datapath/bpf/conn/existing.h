@@ -159,12 +159,22 @@ static __always_inline int pass_other_mac(const struct packet *p, const struct c
 	return finish(OUTCOME_PASS_OTHERHOST, XDP_PASS);
 }
 
+/* must_reset reports whether a packet is of a connection that is marked for termination. On standby, a client's packet may
+ * be of a newer connection from the same port, which the MASTER has scheduled to this host and has yet to sync. */
+static __always_inline bool must_reset(const struct conn *c, const struct packet *p, __u32 slot_word,
+				       const struct control *k)
+{
+	if (!(READ(c->state) & STATE_FLAG_RESET) || p->event == EVENT_RST)
+		return false;
+	return slot_word & SLOT_REVERSE || !is_standby(&p->destination, k);
+}
+
 static __always_inline int forward_known(struct context *ctx, const struct packet *p, struct conn *c,
 				 __u32 slot_word, const struct control *k)
 {
 	if (!is_for_us(ctx, p))
 		return pass_other_mac(p, k);
-	if (READ(c->state) & STATE_FLAG_RESET && p->event != EVENT_RST)
+	if (must_reset(c, p, slot_word, k))
 		return end_connection(ctx, p, SLOT_INDEX(slot_word));
 	if (READ(c->state) & STATE_FLAG_ADOPTED)
 		note_moved();

@@ -281,6 +281,10 @@ static __always_inline bool allows_reuse(const struct conn *c, __u64 state, cons
 	if (needs_other_server(c, state))
 		return true;
 
+	/* A marked connection that has had its handshake sends no more SYNs. Its client is gone, and the port has a new one. */
+	if (state & STATE_FLAG_RESET && (state & STATE_MASK) == TCP_ESTABLISHED)
+		return true;
+
 	if (tuned(k, TUNE_RESCHEDULE_CONN) || tuned(k, TUNE_EXPIRE_NODEST_CONN)) {
 		struct dest *d = dest_at(READ(c->dest));
 
