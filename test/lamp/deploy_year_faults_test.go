@@ -3,15 +3,42 @@
 package lamp
 
 import (
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
 	"github.com/drover-lvs/drover/test/must"
 )
+
+// The default of failover_limit. A site that has reached it warns, and apply fails.
+const (
+	failoverLimit  = 3
+	failoverPeriod = 30 * time.Minute
+)
+
+// victim draws the machine for a fault. This year passes in about an hour, so its failovers come closer together than a
+// site allows. The primary is therefore spared while one more would reach the limit.
+func (y *year) victim() string {
+	var status struct{ Primary string }
+	must.NoError(y.T, json.Unmarshal([]byte(run(y.T, y.site, "rs1", "drover mariadb status --json 2>/dev/null || true")), &status))
+
+	if y.primary != "" && y.primary != status.Primary {
+		y.moves = append(y.moves, time.Now())
+	}
+	y.primary = status.Primary
+	y.moves = slices.DeleteFunc(y.moves, func(at time.Time) bool { return time.Since(at) > failoverPeriod })
+
+	nodes := slices.Clone(y.servers())
+	if len(y.moves) >= failoverLimit-1 {
+		nodes = slices.DeleteFunc(nodes, func(node string) bool { return node == y.primary })
+	}
+	return pick(y, nodes...)
+}
 
 var advicePattern = regexp.MustCompile(`(?:run|with): (drover deploy [^\n.]*)`)
 
@@ -92,7 +119,7 @@ func (y *year) interruptRelease() {
 // switchWithoutOne releases or rolls back while a machine is off. No visitor may get the old code from it afterwards.
 func (y *year) switchWithoutOne() {
 	y.makeRollbackPossible()
-	node := pick(y, y.servers()...)
+	node := y.victim()
 	others := slices.DeleteFunc(slices.Clone(y.servers()), func(other string) bool { return other == node })
 
 	y.Logf("%s is off", node)

@@ -195,7 +195,7 @@ func (y *year) rollBack() {
 // changeByHand draws from what is on a machine: a file that deploy has written, a link, a unit or a package.
 func (y *year) changeByHand() {
 	const written = "find /var/lib/drover/deploy/files -type f -printf '/%P\\n'"
-	node := pick(y, y.servers()...)
+	node := y.victim()
 
 	kind := pick(y,
 		[2]string{written, "rm %s"},
@@ -218,7 +218,7 @@ func (y *year) changeByHand() {
 
 // cutPower leaves a machine off for up to 20 seconds, so some cuts cause a failover.
 func (y *year) cutPower() {
-	node := pick(y, y.servers()...)
+	node := y.victim()
 	off := time.Duration(y.random.IntN(20)) * time.Second
 	y.Logf("%s is off for %v", node, off)
 	must.NoError(y.T, y.site.StopServer(y.Context(), node))

@@ -37,6 +37,9 @@ type year struct {
 	packages []string          // the extensions of PHP that a line has installed
 	versions []string          // of the releases that are kept; the last is live
 	spent    bool              // rs4 has been in the site
+
+	primary string      // of the database, before the last fault
+	moves   []time.Time // when it was seen to have changed, within failoverPeriod
 }
 
 // TestSoakDeployYear draws what happens to a site of 0.4.0 while visitors post. After each step and one more apply, the
