@@ -138,7 +138,7 @@ func (y *year) switchWithoutOne() {
 			y.versions = y.versions[:len(y.versions)-1]
 		} else {
 			version := y.newCode("")
-			deploy(y.T, y.site, releaseBlog)
+			deploy(y.T, y.site, y.write("")+releaseBlog) // a migration would need the machine with the backups
 			y.released(version)
 		}
 
