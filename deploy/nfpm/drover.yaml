@@ -20,7 +20,7 @@ overrides:
   deb:
     depends: [iproute2, mount]
     recommends: [drover-ipvsadm, ca-certificates, kmod, logrotate, nftables]
-    suggests: [acl, age, bird2, curl, debootstrap, frr, iptables, mariadb-backup, mariadb-client, mariadb-server, mysql-client, mysql-server,
+    suggests: [acl, age, bird2, curl, debootstrap, frr, git, iptables, mariadb-backup, mariadb-client, mariadb-server, mysql-client, mysql-server,
       nginx, openssh-client, openssh-server, rsync, zstd]
     scripts:
       postinstall: scripts/postinstall.sh
@@ -29,7 +29,7 @@ overrides:
   rpm:
     depends: [iproute, util-linux]
     recommends: [drover-ipvsadm, ca-certificates, kmod, logrotate, nftables, tar]
-    suggests: [acl, age, bird, curl, debootstrap, frr, iptables, mariadb-backup, mariadb, mariadb-server, mysql, mysql-server,
+    suggests: [acl, age, bird, curl, debootstrap, frr, git, iptables, mariadb-backup, mariadb, mariadb-server, mysql, mysql-server,
       nginx, openssh-clients, openssh-server, rsync, zstd]
     scripts:
       postinstall: scripts/postinstall.sh

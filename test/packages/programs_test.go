@@ -20,6 +20,7 @@ var providers = map[string][2]string{
 	"bird":               {"bird2", "bird"},
 	"curl":               {"curl", "curl"},
 	"debootstrap":        {"debootstrap", "debootstrap"},
+	"git":                {"git", "git"},
 	"ip":                 {"iproute2", "iproute"},
 	"mariadb":            {"mariadb-client", "mariadb"},
 	"mariadb-backup":     {"mariadb-backup", "mariadb-backup"},
