@@ -116,13 +116,13 @@ func (p *pilot) failover(ctx context.Context, c *Cluster, v *decide.View) error 
 			move.To, c.uncounted)
 	}
 
-	p.countInStore(ctx, v.Servers.Latest().Epoch, move.To)
+	p.countInStore(ctx, v.Servers.Latest().Epoch, storedFailover{move.To, c.servers.latest().Heartbeat})
 	return nil
 }
 
 // countInStore records a failover as a key that expires after the limit's period. This count holds whatever the
 // machines' clocks say, and Drover 0.3.0 reads no other. Errors are ignored, because a note counts the failover too.
-func (p *pilot) countInStore(ctx context.Context, oldEpoch uint64, newPrimary string) {
+func (p *pilot) countInStore(ctx context.Context, oldEpoch uint64, f storedFailover) {
 	ctx, cancel := context.WithTimeout(ctx, voteTimeout)
 	defer cancel()
 
@@ -133,7 +133,7 @@ func (p *pilot) countInStore(ctx context.Context, oldEpoch uint64, newPrimary st
 	period.Detach()
 
 	key := fmt.Sprint(p.quorum.Prefix(), recentKey, oldEpoch)
-	_, _ = p.lease.store.Commit(ctx, store.Txn{Put: map[string][]byte{key: []byte(newPrimary)}, Lease: period.ID()})
+	_, _ = p.lease.store.Commit(ctx, store.Txn{Put: map[string][]byte{key: f.encode()}, Lease: period.ID()})
 }
 
 // rejoin makes the local server a replica, as the command does. It clones if the primary's logs

@@ -77,7 +77,7 @@ func (q *quorum) leaseHolder(l servers, keys store.State) string {
 func (q *quorum) recentFailovers(l servers, keys store.State, period time.Duration) int {
 	count := 0
 	for _, value := range keys.Values {
-		if strings.HasPrefix(value.Key, q.Prefix()+recentKey) {
+		if strings.HasPrefix(value.Key, q.Prefix()+recentKey) && !hasPassed(period, value.Data, l.latest().Heartbeat) {
 			count++
 		}
 	}

@@ -3,6 +3,7 @@ package mariadb
 import (
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/cluster"
 	"github.com/drover-lvs/drover/internal/cluster/clustertest"
@@ -53,5 +54,33 @@ func TestStatusNamesServerWithoutTheRole(t *testing.T) {
 	v.TooFewMachines = false
 	if why, _ := v.Readiness(); why != "db1 lacks the role database" {
 		t.Errorf("got %q", why)
+	}
+}
+
+// TestFailoversInStore: all these keys exist, because etcd has started their leases anew.
+func TestFailoversInStore(t *testing.T) {
+	const period, now = 30 * time.Minute, 2 * time.Hour
+
+	q := new(Cluster).quorumOver(clustertest.New(t).Director())
+	l := healthy(2)
+	for _, s := range l {
+		s.Record.Heartbeat = now
+	}
+
+	for _, row := range []struct {
+		name  string
+		value []byte
+		want  int
+	}{
+		{"within the period", storedFailover{"db1", now - period + time.Second}.encode(), 1},
+		{"a whole period ago", storedFailover{"db1", now - period}.encode(), 0},
+		{"the heartbeat has gone back", storedFailover{"db1", now + period}.encode(), 1},
+		{"the heartbeat was not known", storedFailover{primary: "db1"}.encode(), 1},
+		{"by 0.4.0", []byte("db1"), 1},
+	} {
+		keys := store.State{Values: []store.Value{{Key: q.Prefix() + recentKey + "7", Data: row.value}}}
+		if got := q.recentFailovers(l, keys, period); got != row.want {
+			t.Errorf("%s: %d failovers, want %d", row.name, got, row.want)
+		}
 	}
 }
