@@ -102,6 +102,14 @@ var droverRows = keyword.Table[Builder]{
 		func(b *Builder, s *syntax.Statement) {
 			drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)
 		}),
+	parse.Row("vlan_xdp", "the data path uses XDP on cards with VLANs, and stops them from stripping tags",
+		func(b *Builder, s *syntax.Statement) {
+			if len(s.Values()) > 0 {
+				b.Errorf(s, "expected no value")
+				return
+			}
+			drover(b).VLANXDP = true
+		}),
 }
 
 var webhookKinds = []string{"generic", "dingtalk", "wecom", "feishu"}

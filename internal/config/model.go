@@ -189,6 +189,7 @@ type Drover struct {
 	Alerts            string   // AlertIncidents or AlertEvents; empty: it depends on the receiver
 	DataPath          string   // "bpf" or "ip_vs"; empty: chosen automatically
 	Interfaces        []string // to attach the data path to; empty: chosen automatically
+	VLANXDP           bool     // the data path uses XDP on cards with VLANs
 	KeyFiles          []string // that the parts read
 }
 

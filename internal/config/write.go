@@ -174,6 +174,9 @@ func (p *Writer) drover(d *Drover) {
 
 	p.Value("data path", d.DataPath)
 	p.Value("interfaces", strings.Join(d.Interfaces, " "))
+	if d.VLANXDP {
+		p.Value("VLAN XDP", "yes")
+	}
 
 	for _, a := range d.Access {
 		p.Each("api role", a.String())

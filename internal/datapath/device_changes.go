@@ -93,8 +93,8 @@ func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, a
 			continue
 		}
 
-		if attached.At(index, pins.XDP) {
-			seenAs = append(seenAs, devices.XDPPorts(index)...)
+		if attached[index].RunsXDP() {
+			seenAs = devices.SeenByXDP(index)
 			for _, port := range seenAs {
 				ports[uint32(port)] = uint32(index)
 			}
@@ -116,7 +116,7 @@ func (c *deviceChanges) compareIngress(m *directorMaps, devices *pins.Devices, a
 }
 
 func (c *deviceChanges) setMAC(maps *directorMaps, index uint32, mac uint64) error {
-	if index >= maxIngress {
+	if index >= attach.MaxIngress {
 		return nil
 	}
 

@@ -9,10 +9,6 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
-// maxIngress is the size of the map ingress_macs, which holds the attached interfaces' MACs by interface index. The BPF
-// programs compare a frame's destination with that MAC. An interface with this index or a higher one has no entry.
-const maxIngress = 4096
-
 // describeDevices writes to the maps what the programs can't find out themselves, such as each interface's MAC.
 // Existing rows stay in place, because next hops refer to them.
 func describeDevices(maps *directorMaps, attached attach.Hooks) error {
@@ -51,7 +47,7 @@ func compareDevices(maps *directorMaps, devices *pins.Devices, attached attach.H
 		if d.Flags&deviceTakes != 0 && devices.HidesFailedTX(index) {
 			d.Flags &^= deviceTX // the kernel itself reports a failed redirect
 		}
-		if attached.At(index, pins.XDP) && len(devices.XDPPorts(index)) > 0 {
+		if attached[index].RunsXDP() && len(devices.XDPPorts(index)) > 0 {
 			d.Flags |= deviceHasPorts
 		}
 		changes.describe(row, d)
@@ -63,14 +59,14 @@ func compareDevices(maps *directorMaps, devices *pins.Devices, attached attach.H
 // virtual device counts only if the user chose XDP for it, because a veth's ability depends on its peer. A device that
 // runs XDP without being one of our XDP interfaces never counts: its ability may end when that program is detached.
 func acceptsRedirects(devices *pins.Devices, attached attach.Hooks, index int) bool {
-	if pins.XDPMode(devices.ByIndex[index]) != "" && !attached.At(index, pins.XDP) {
+	if pins.XDPMode(devices.ByIndex[index]) != "" && !attached[index].RunsXDP() {
 		return false
 	}
 	if devices.Distrusts(index, attached[index]) {
 		return false
 	}
 
-	return (devices.IsPhysical(index) || attached[index] == pins.AskedForXDP) && devices.AcceptsRedirects(index)
+	return (devices.IsPhysical(index) || attached[index].ForcesXDP()) && devices.AcceptsRedirects(index)
 }
 
 func newDevice(device netlink.Link) directorDevice {

@@ -1222,6 +1222,7 @@ const (
 	directorMapControls          = "controls"
 	directorMapCpuBatches        = "cpu_batches"
 	directorMapCredits           = "credits"
+	directorMapCurrentVlans      = "current_vlans"
 	directorMapDestConns         = "dest_conns"
 	directorMapDestPersistent    = "dest_persistent"
 	directorMapDestRates         = "dest_rates"
@@ -1282,6 +1283,8 @@ const (
 	directorMapTroubles          = "troubles"
 	directorMapUsedRows          = "used_rows"
 	directorMapVirtuals          = "virtuals"
+	directorMapVlanEntrances     = "vlan_entrances"
+	directorMapVlanExits         = "vlan_exits"
 	directorMapWaiters           = "waiters"
 	directorMapWatches           = "watches"
 	directorMapXdpPorts          = "xdp_ports"
@@ -1293,6 +1296,7 @@ const (
 	directorProgDenyOne          = "deny_one"
 	directorProgDrawTwo          = "draw_two"
 	directorProgDroverXdp        = "drover_xdp"
+	directorProgDroverXdpVlan    = "drover_xdp_vlan"
 	directorProgForwardSpliced   = "forward_spliced"
 	directorProgForwardStateless = "forward_stateless"
 	directorProgFragment         = "fragment"
@@ -1389,6 +1393,7 @@ type directorProgramSpecs struct {
 	DenyOne          *ebpf.ProgramSpec `ebpf:"deny_one"`
 	DrawTwo          *ebpf.ProgramSpec `ebpf:"draw_two"`
 	DroverXdp        *ebpf.ProgramSpec `ebpf:"drover_xdp"`
+	DroverXdpVlan    *ebpf.ProgramSpec `ebpf:"drover_xdp_vlan"`
 	ForwardSpliced   *ebpf.ProgramSpec `ebpf:"forward_spliced"`
 	ForwardStateless *ebpf.ProgramSpec `ebpf:"forward_stateless"`
 	Fragment         *ebpf.ProgramSpec `ebpf:"fragment"`
@@ -1440,6 +1445,7 @@ type directorMapSpecs struct {
 	Controls       *ebpf.MapSpec `ebpf:"controls"`
 	CpuBatches     *ebpf.MapSpec `ebpf:"cpu_batches"`
 	Credits        *ebpf.MapSpec `ebpf:"credits"`
+	CurrentVlans   *ebpf.MapSpec `ebpf:"current_vlans"`
 	DestConns      *ebpf.MapSpec `ebpf:"dest_conns"`
 	DestPersistent *ebpf.MapSpec `ebpf:"dest_persistent"`
 	DestRates      *ebpf.MapSpec `ebpf:"dest_rates"`
@@ -1500,6 +1506,8 @@ type directorMapSpecs struct {
 	Troubles       *ebpf.MapSpec `ebpf:"troubles"`
 	UsedRows       *ebpf.MapSpec `ebpf:"used_rows"`
 	Virtuals       *ebpf.MapSpec `ebpf:"virtuals"`
+	VlanEntrances  *ebpf.MapSpec `ebpf:"vlan_entrances"`
+	VlanExits      *ebpf.MapSpec `ebpf:"vlan_exits"`
 	Waiters        *ebpf.MapSpec `ebpf:"waiters"`
 	Watches        *ebpf.MapSpec `ebpf:"watches"`
 	XdpPorts       *ebpf.MapSpec `ebpf:"xdp_ports"`
@@ -1568,6 +1576,7 @@ type directorMaps struct {
 	Controls       *ebpf.Map `ebpf:"controls"`
 	CpuBatches     *ebpf.Map `ebpf:"cpu_batches"`
 	Credits        *ebpf.Map `ebpf:"credits"`
+	CurrentVlans   *ebpf.Map `ebpf:"current_vlans"`
 	DestConns      *ebpf.Map `ebpf:"dest_conns"`
 	DestPersistent *ebpf.Map `ebpf:"dest_persistent"`
 	DestRates      *ebpf.Map `ebpf:"dest_rates"`
@@ -1628,6 +1637,8 @@ type directorMaps struct {
 	Troubles       *ebpf.Map `ebpf:"troubles"`
 	UsedRows       *ebpf.Map `ebpf:"used_rows"`
 	Virtuals       *ebpf.Map `ebpf:"virtuals"`
+	VlanEntrances  *ebpf.Map `ebpf:"vlan_entrances"`
+	VlanExits      *ebpf.Map `ebpf:"vlan_exits"`
 	Waiters        *ebpf.Map `ebpf:"waiters"`
 	Watches        *ebpf.Map `ebpf:"watches"`
 	XdpPorts       *ebpf.Map `ebpf:"xdp_ports"`
@@ -1654,6 +1665,7 @@ func (m *directorMaps) Close() error {
 		m.Controls,
 		m.CpuBatches,
 		m.Credits,
+		m.CurrentVlans,
 		m.DestConns,
 		m.DestPersistent,
 		m.DestRates,
@@ -1714,6 +1726,8 @@ func (m *directorMaps) Close() error {
 		m.Troubles,
 		m.UsedRows,
 		m.Virtuals,
+		m.VlanEntrances,
+		m.VlanExits,
 		m.Waiters,
 		m.Watches,
 		m.XdpPorts,
@@ -1756,6 +1770,7 @@ type directorPrograms struct {
 	DenyOne          *ebpf.Program `ebpf:"deny_one"`
 	DrawTwo          *ebpf.Program `ebpf:"draw_two"`
 	DroverXdp        *ebpf.Program `ebpf:"drover_xdp"`
+	DroverXdpVlan    *ebpf.Program `ebpf:"drover_xdp_vlan"`
 	ForwardSpliced   *ebpf.Program `ebpf:"forward_spliced"`
 	ForwardStateless *ebpf.Program `ebpf:"forward_stateless"`
 	Fragment         *ebpf.Program `ebpf:"fragment"`
@@ -1794,6 +1809,7 @@ func (p *directorPrograms) Close() error {
 		p.DenyOne,
 		p.DrawTwo,
 		p.DroverXdp,
+		p.DroverXdpVlan,
 		p.ForwardSpliced,
 		p.ForwardStateless,
 		p.Fragment,

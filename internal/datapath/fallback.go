@@ -1,8 +1,10 @@
 package datapath
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cilium/ebpf"
@@ -93,6 +95,18 @@ func fallbackOf(card directorCard, takes bool, now uint32) *fallback {
 	return nil
 }
 
+// senderOf returns the index of the interface whose driver sends an interface's frames at XDP: for a VLAN, its trunk.
+func senderOf(i Interface, all []Interface) int {
+	if i.Trunk == "" {
+		return i.Index
+	}
+
+	if at := slices.IndexFunc(all, func(other Interface) bool { return other.Name == i.Trunk }); at >= 0 {
+		return all[at].Index
+	}
+	return i.Index
+}
+
 // addFallbacks corrects the effective hook of the interfaces whose traffic TC carries in place of XDP.
 func addFallbacks(interfaces []Interface, maps *directorMaps) error {
 	faults, err := readCardFaults(maps.Cards)
@@ -116,8 +130,12 @@ func addFallbacks(interfaces []Interface, maps *directorMaps) error {
 
 	for at := range interfaces {
 		i := &interfaces[at]
-		f := fallbackOf(faults[uint32(i.Index)], takes[uint32(i.Index)], control.Now)
-		if f == nil || i.Hook != pins.XDP {
+		sender := uint32(senderOf(*i, interfaces))
+		card := faults[sender]
+		card.Missed = faults[uint32(i.Index)].Missed
+
+		f := fallbackOf(card, takes[sender], control.Now)
+		if f == nil || cmp.Or(i.EffectiveHook, i.Hook) != pins.XDP {
 			continue
 		}
 

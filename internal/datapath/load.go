@@ -23,10 +23,17 @@ type Options struct {
 	Hook        pins.Hook // for those interfaces; empty: attached ones keep theirs, and Drover chooses for the others
 	Await       bool      // interfaces that are not there yet are no error: Reconcile attaches them when they appear
 	KeepLinks   bool      // a card that has a carrier gets TC, because attaching XDP may reset its link
+	VLANXDP     *bool     // whether XDP reads VLAN tags on all trunks that can; nil: as before, or off
 }
 
 func (o Options) request() attach.Request {
-	return attach.Request{Interfaces: o.Interfaces, Hook: o.Hook, Await: o.Await, KeepLinks: o.KeepLinks}
+	return attach.Request{
+		Interfaces: o.Interfaces,
+		Hook:       o.Hook,
+		Await:      o.Await,
+		KeepLinks:  o.KeepLinks,
+		VLANXDP:    o.VLANXDP,
+	}
 }
 
 // Loaded is the result of Load.
@@ -159,6 +166,11 @@ func (f folder) loadFirst(o Options, interfaces []Interface) (warnings []string,
 		return nil, err
 	}
 
+	// A driver may have refused XDP.
+	if err := attach.RestoreStripping(f.Folder, plan.Devices, w.Hooks); err != nil {
+		warnings = append(warnings, err.Error())
+	}
+
 	// Only these pins make the data path count as loaded.
 	if err := f.pinAll(objects, programs); err != nil {
 		return nil, err
@@ -211,7 +223,7 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 	}
 
 	if err := f.checkVersion(); err != nil {
-		requestsChange := len(o.Interfaces) > 0 || o.Hook != ""
+		requestsChange := len(o.Interfaces) > 0 || o.Hook != "" || o.VLANXDP != nil
 		if requestsChange {
 			return nil, err
 		}
@@ -225,7 +237,7 @@ func (f folder) loadMore(o Options, interfaces []Interface) (*Loaded, error) {
 
 	hookWarnings, err := f.changeHooks(plan.Devices, plan.Actual, plan.Desired)
 	if err != nil {
-		return nil, errors.Join(err, plan.RestoreLRO())
+		return nil, errors.Join(err, plan.RestoreCards())
 	}
 	if err := plan.SaveRoster(); err != nil {
 		return nil, err

@@ -153,7 +153,7 @@ func (f folder) reconcile(n attach.Needs) (*Health, error) {
 		return nil, err
 	}
 
-	warnings := s.TurnOffLRO()
+	warnings := s.TurnOffOffloads()
 	h := s.health()
 	postponed := attach.Hooks{}
 
@@ -163,7 +163,11 @@ func (f folder) reconcile(n attach.Needs) (*Health, error) {
 		postponed = f.postponeXDP(s.Desired)
 		err = f.attachEach(s, v.maps, h)
 	} else if s.StaleMap || s.staleDevices {
-		err = errors.Join(s.Desired.Write(v.maps.Doors), describeDevices(v.maps, s.Desired))
+		err = errors.Join(
+			s.Desired.Write(v.maps.Doors),
+			describeDevices(v.maps, s.Desired),
+			describeVLANs(v.maps, s.Devices, s.Desired),
+		)
 	}
 
 	if err != nil {
@@ -180,6 +184,8 @@ func (f folder) reconcile(n attach.Needs) (*Health, error) {
 	}
 
 	h.warn(f.moveToXDP(postponed, n, h))
+	h.warn(attach.RestoreStripping(f.Folder, s.Devices, h.hooks)) // last, because a trunk is at TC until XDP is loaded
+
 	for at, i := range h.Attached {
 		h.Attached[at] = s.Devices.Interface(i.Index, h.hooks[i.Index])
 	}
@@ -227,7 +233,7 @@ func (f folder) postponeXDP(hooks attach.Hooks) attach.Hooks {
 	}
 
 	for index, why := range hooks {
-		if why.Hook() == pins.XDP {
+		if why.RunsXDP() || why.Hook() == pins.XDP {
 			postponed[index] = why
 			hooks[index] = pins.XDPNotLoaded
 		}

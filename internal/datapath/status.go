@@ -1,6 +1,7 @@
 package datapath
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -27,6 +28,7 @@ type Status struct {
 	LRO         []string        `json:"lro,omitempty"`         // cards that have LRO on
 	NeedTC      []Interface     `json:"need_tc,omitempty"`     // interfaces that use XDP and no longer suit it
 	OtherVLANs  []string        `json:"other_vlans,omitempty"` // on attached interfaces, but not attached themselves
+	VLANXDP     bool            `json:"vlan_xdp,omitempty"`    // the user has asked for XDP on cards with VLANs
 	Shared      []SharedHook    `json:"shared,omitempty"`
 	ThisVersion bool            `json:"this_version"` // this version of Drover loaded the programs
 	Programs    []ProgramStatus `json:"programs"`
@@ -81,8 +83,8 @@ func (f folder) status() (*Status, error) {
 
 	for at := range s.Interfaces {
 		i := &s.Interfaces[at]
-		i.EffectiveHook = i.Hook
-		i.EffectiveWhy = i.Why
+		i.EffectiveHook = cmp.Or(i.EffectiveHook, i.Hook)
+		i.EffectiveWhy = cmp.Or(i.EffectiveWhy, i.Why)
 	}
 
 	s.Down = downAmong(s.Interfaces)

@@ -30,6 +30,7 @@ func (f folder) addInterfaces(s *Status) error {
 	s.LRO = hooks.LRO
 	s.NeedTC = hooks.NeedTC
 	s.OtherVLANs = hooks.OtherVLANs
+	s.VLANXDP = hooks.VLANXDP
 	s.HasPair = hooks.Loopback
 
 	for _, i := range s.Interfaces {

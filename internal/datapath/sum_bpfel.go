@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xc4287a4e
+	directorCRC = 0xee37fadf
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x5bb5bb0609969e7d
+	directorSum = 0x78165d7e217de068
 )

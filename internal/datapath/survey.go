@@ -32,7 +32,12 @@ func (f folder) survey(v *view, n attach.Needs) (s *survey, err error) {
 	if err != nil {
 		return nil, err
 	}
-	s.staleDevices = !changes.empty()
+
+	actual, desired, err := compareVLANs(v.maps, s.Devices, s.Actual)
+	if err != nil {
+		return nil, err
+	}
+	s.staleDevices = !changes.empty() || !actual.equal(desired)
 
 	var perCPU []uint64
 	if err := v.maps.Outcomes.Lookup(uint32(directorOutcomeOUTCOME_DROP_NO_ROUTE), &perCPU); err != nil {

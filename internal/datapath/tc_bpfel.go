@@ -35,6 +35,7 @@ const (
 	tcMapControls          = "controls"
 	tcMapCpuBatches        = "cpu_batches"
 	tcMapCredits           = "credits"
+	tcMapCurrentVlans      = "current_vlans"
 	tcMapDestConns         = "dest_conns"
 	tcMapDestPersistent    = "dest_persistent"
 	tcMapDestStats         = "dest_stats"
@@ -92,6 +93,8 @@ const (
 	tcMapTimers            = "timers"
 	tcMapUsedRows          = "used_rows"
 	tcMapVirtuals          = "virtuals"
+	tcMapVlanEntrances     = "vlan_entrances"
+	tcMapVlanExits         = "vlan_exits"
 	tcMapWaiters           = "waiters"
 	tcMapWatches           = "watches"
 	tcMapXdpPorts          = "xdp_ports"
@@ -234,6 +237,7 @@ type tcMapSpecs struct {
 	Controls       *ebpf.MapSpec `ebpf:"controls"`
 	CpuBatches     *ebpf.MapSpec `ebpf:"cpu_batches"`
 	Credits        *ebpf.MapSpec `ebpf:"credits"`
+	CurrentVlans   *ebpf.MapSpec `ebpf:"current_vlans"`
 	DestConns      *ebpf.MapSpec `ebpf:"dest_conns"`
 	DestPersistent *ebpf.MapSpec `ebpf:"dest_persistent"`
 	DestStats      *ebpf.MapSpec `ebpf:"dest_stats"`
@@ -291,6 +295,8 @@ type tcMapSpecs struct {
 	Timers         *ebpf.MapSpec `ebpf:"timers"`
 	UsedRows       *ebpf.MapSpec `ebpf:"used_rows"`
 	Virtuals       *ebpf.MapSpec `ebpf:"virtuals"`
+	VlanEntrances  *ebpf.MapSpec `ebpf:"vlan_entrances"`
+	VlanExits      *ebpf.MapSpec `ebpf:"vlan_exits"`
 	Waiters        *ebpf.MapSpec `ebpf:"waiters"`
 	Watches        *ebpf.MapSpec `ebpf:"watches"`
 	XdpPorts       *ebpf.MapSpec `ebpf:"xdp_ports"`
@@ -349,6 +355,7 @@ type tcMaps struct {
 	Controls       *ebpf.Map `ebpf:"controls"`
 	CpuBatches     *ebpf.Map `ebpf:"cpu_batches"`
 	Credits        *ebpf.Map `ebpf:"credits"`
+	CurrentVlans   *ebpf.Map `ebpf:"current_vlans"`
 	DestConns      *ebpf.Map `ebpf:"dest_conns"`
 	DestPersistent *ebpf.Map `ebpf:"dest_persistent"`
 	DestStats      *ebpf.Map `ebpf:"dest_stats"`
@@ -406,6 +413,8 @@ type tcMaps struct {
 	Timers         *ebpf.Map `ebpf:"timers"`
 	UsedRows       *ebpf.Map `ebpf:"used_rows"`
 	Virtuals       *ebpf.Map `ebpf:"virtuals"`
+	VlanEntrances  *ebpf.Map `ebpf:"vlan_entrances"`
+	VlanExits      *ebpf.Map `ebpf:"vlan_exits"`
 	Waiters        *ebpf.Map `ebpf:"waiters"`
 	Watches        *ebpf.Map `ebpf:"watches"`
 	XdpPorts       *ebpf.Map `ebpf:"xdp_ports"`
@@ -432,6 +441,7 @@ func (m *tcMaps) Close() error {
 		m.Controls,
 		m.CpuBatches,
 		m.Credits,
+		m.CurrentVlans,
 		m.DestConns,
 		m.DestPersistent,
 		m.DestStats,
@@ -489,6 +499,8 @@ func (m *tcMaps) Close() error {
 		m.Timers,
 		m.UsedRows,
 		m.Virtuals,
+		m.VlanEntrances,
+		m.VlanExits,
 		m.Waiters,
 		m.Watches,
 		m.XdpPorts,

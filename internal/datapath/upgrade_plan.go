@@ -40,6 +40,7 @@ var onLayoutChange = map[string]string{
 	directorMapLocalities:    mapCreated, // a cache
 	directorMapReplicaSets:   mapCreated,
 	directorMapPaths:         mapCreated, // learned again from ICMP
+	directorMapCurrentVlans:  mapCreated, // per-packet state
 	directorMapSumChunks:     mapCreated, // per-packet state
 	directorMapFirstReplicas: mapCreated,
 	directorMapQuestions:     mapCreated,

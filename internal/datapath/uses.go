@@ -13,6 +13,7 @@ const (
 	usesHostMarks = 0x40
 	usesLeases    = 0x80
 	usesBonds     = 0x100
+	usesTrunks    = 0x200
 )
 
 const ftpPort = 21

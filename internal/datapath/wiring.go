@@ -18,6 +18,7 @@ func (u upgrader) newWiring(programs programSet, devices *pins.Devices, hooks at
 		Step:    u.step,
 		Programs: attach.Programs{
 			XDP:      programs[directorProgDroverXdp],
+			Trunk:    programs[directorProgDroverXdpVlan],
 			TC:       programs[tcName(tcProgDroverTc)],
 			HandOver: programs[tcName(tcProgTakeFromXdp)],
 			Egress:   programs[tcName(tcProgLeaveByInterface)],
@@ -45,6 +46,10 @@ func (w *wiring) apply(maps *directorMaps) error {
 // and detaches the programs that are no longer needed.
 func (w *wiring) finish(maps *directorMaps) error {
 	if err := errors.Join(moveHostRules(maps), w.Hooks.Write(maps.Doors)); err != nil {
+		return err
+	}
+
+	if err := describeVLANs(maps, w.Devices, w.Hooks); err != nil {
 		return err
 	}
 

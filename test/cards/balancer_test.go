@@ -48,7 +48,13 @@ func (drover) serve(s *site) {
 		s.Cleanup(func() { s.run(s.director, "drover datapath load --hook tc "+s.interfaceFlags()) })
 	}
 
-	s.run(s.director, "drover datapath load --connections 16384 "+s.interfaceFlags())
+	load := "drover datapath load --connections 16384 " + s.interfaceFlags()
+	if s.layout.VLANXDP {
+		load += " --vlan-xdp"
+		s.Cleanup(func() { s.run(s.director, "drover datapath load --vlan-xdp=false "+s.interfaceFlags()) })
+	}
+
+	s.run(s.director, load)
 	s.run(s.director, "drover ipvsadm -R", append([]string{"-C"}, s.rules()...)...)
 }
 

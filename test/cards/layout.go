@@ -48,16 +48,17 @@ const (
 // A Layout is a director's host, its service, and an event. Towards the client, the devices stack in the order
 // card, bond, VLAN, bridge.
 type Layout struct {
-	Kernel string
-	Card   Card
-	Bond   Bond
-	VLANs  bool // client and server are in a VLAN each
-	Bridge bool
-	Back   Card // a card of its own towards the server, without a VLAN; or none
-	MTU    int
-	Mode   lab.Mode
-	Family lab.Family
-	Event  Event
+	Kernel  string
+	Card    Card
+	Bond    Bond
+	VLANs   bool // client and server are in a VLAN each
+	VLANXDP bool // the data path is loaded with --vlan-xdp
+	Bridge  bool
+	Back    Card // a card of its own towards the server, without a VLAN; or none
+	MTU     int
+	Mode    lab.Mode
+	Family  lab.Family
+	Event   Event
 }
 
 // Draw returns the layout of a seed. Seeds take the kernels in turn, so that any two in a row have both.
@@ -86,6 +87,7 @@ func Draw(seed uint64) Layout {
 		events = append(events, ChangeQueues)
 	}
 	l.Event = pick(random, events...)
+	l.VLANXDP = l.VLANs && random.IntN(3) != 0
 
 	// QEMU's vmxnet3 receives no frame over 3 KB once it has started without LRO. A change of the MTU starts it again,
 	// and both balancers have turned LRO off by then. So its MTU can only fall.
@@ -119,6 +121,9 @@ func (l Layout) String() string {
 	}
 	if l.VLANs {
 		parts = append(parts, "VLANs")
+	}
+	if l.VLANXDP {
+		parts = append(parts, "--vlan-xdp")
 	}
 	if l.Bridge {
 		parts = append(parts, "bridge")

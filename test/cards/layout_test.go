@@ -94,6 +94,13 @@ func TestModel(t *testing.T) {
 			Hooks{XDP, XDP},
 		},
 		{"VLANs, and a card", Layout{Card: IGB, VLANs: true, Back: IGB, MTU: Standard}, Hooks{TC, XDP}, Hooks{TC, XDP}},
+		{"VLANs at XDP", Layout{Card: IGB, VLANs: true, VLANXDP: true, MTU: Standard}, Hooks{XDP, XDP}, Hooks{XDP, XDP}},
+		{
+			"a bridge on one of them",
+			Layout{Card: IGB, VLANs: true, VLANXDP: true, Bridge: true, MTU: Standard},
+			Hooks{TC, XDP},
+			Hooks{TC, XDP},
+		},
 		{"a bridge", Layout{Card: Virtio, Bridge: true, MTU: Standard}, Hooks{TC, TC}, Hooks{TC, TC}},
 		{"cards without XDP", Layout{Card: VMXNet3, Back: E1000E, MTU: Standard}, Hooks{TC, TC}, Hooks{TC, TC}},
 	} {

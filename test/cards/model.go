@@ -21,14 +21,18 @@ func (l Layout) HooksAfterEvent() Hooks { return l.hooksAt(max(l.MTU, l.FinalMTU
 
 func (l Layout) hooksAt(mtu int) Hooks {
 	front := l.hookOf(l.Card, mtu)
-	if l.VLANs || l.Bridge {
+	if l.VLANs && !l.VLANXDP || l.Bridge {
 		front = TC
 	}
 
-	if l.Back == "" {
-		return Hooks{Front: front, Back: front}
+	switch {
+	case l.Back != "":
+		return Hooks{Front: front, Back: l.hookOf(l.Back, mtu)}
+	case l.VLANXDP: // the bridge is on the client's VLAN alone
+		return Hooks{Front: front, Back: l.hookOf(l.Card, mtu)}
 	}
-	return Hooks{Front: front, Back: l.hookOf(l.Back, mtu)}
+
+	return Hooks{Front: front, Back: front}
 }
 
 // hookOf returns the hook of a card, or of a bond of such cards.

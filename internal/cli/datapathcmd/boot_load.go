@@ -74,7 +74,7 @@ func (b *bootLoader) runLine(words []string) error {
 
 // loadInSteps loads the data path, and then attaches one interface at a time.
 func (b *bootLoader) loadInSteps(kind KindFlag, options datapath.Options) error {
-	bare := datapath.Options{Interfaces: []string{pins.Loopback.Name}, Connections: options.Connections}
+	bare := datapath.Options{Interfaces: []string{pins.Loopback.Name}, Connections: options.Connections, VLANXDP: options.VLANXDP}
 	if refusal := b.load(kind, bare); refusal != nil {
 		bare.Connections = 0
 		if options.Connections == 0 || b.load(kind, bare) != nil {

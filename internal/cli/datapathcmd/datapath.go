@@ -49,6 +49,10 @@ Drover attaches at XDP to network cards whose driver has it, and at TC to all
 other devices. --hook overrides that, also for an interface that is already
 attached. On a virtual device, XDP needs senders that compute their checksums.
 
+A card with VLANs uses TC, because it strips their tags before XDP runs.
+--vlan-xdp turns that off on all such cards, and gives their VLANs XDP. It holds
+until an unload, or until --vlan-xdp=false.
+
 Attaching or detaching XDP may reset a card's link, and so may turning its LRO
 off, which forwarding needs. The command says so first, and waits up to 15
 seconds for each link to come back.

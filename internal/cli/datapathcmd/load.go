@@ -3,9 +3,11 @@ package datapathcmd
 import (
 	"context"
 	"encoding/csv"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -22,6 +24,7 @@ type loadFlags struct {
 	interfaces  []string
 	connections uint32
 	hook        hookFlags
+	vlanXDP     *bool // nil without the flag
 	kind        KindFlag
 }
 
@@ -29,7 +32,18 @@ func (f *loadFlags) addTo(flags *pflag.FlagSet) {
 	flags.StringArrayVarP(&f.interfaces, "interface", "i", nil, "interface to attach to; may be repeated")
 	flags.Uint32Var(&f.connections, "connections", 0, "capacity of the connection table (default 1,048,576)")
 	f.hook.addTo(flags)
+	flags.BoolFunc("vlan-xdp", "use XDP on cards with VLANs, and stop them from stripping tags", f.setVLANXDP)
 	f.kind.AddTo(flags)
+}
+
+func (f *loadFlags) setVLANXDP(value string) error {
+	on, err := strconv.ParseBool(value)
+	if err != nil {
+		return errors.New("expected true or false")
+	}
+
+	f.vlanXDP = &on
+	return nil
 }
 
 func (f *loadFlags) options() (datapath.Options, error) {
@@ -45,7 +59,7 @@ func (f *loadFlags) options() (datapath.Options, error) {
 	if hook != "" && len(f.interfaces) > 0 && len(names) == 0 { // most likely a script's variable is not set
 		return datapath.Options{}, usage.Errorf("--interface is empty: name one, or leave the flag out to move all interfaces")
 	}
-	return datapath.Options{Interfaces: names, Connections: f.connections, Hook: hook}, nil
+	return datapath.Options{Interfaces: names, Connections: f.connections, Hook: hook, VLANXDP: f.vlanXDP}, nil
 }
 
 // splitInterfaces returns the names in one value of --interface. Commas and line ends separate them, and double

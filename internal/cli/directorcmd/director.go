@@ -175,6 +175,11 @@ func runDirector(ctx context.Context, env *ui.Env, f *directorFlags) error {
 		f.interfaces = first.Drover.Interfaces
 	}
 
+	var vlanXDP *bool
+	if first.Drover.VLANXDP {
+		vlanXDP = new(true)
+	}
+
 	err = director.Run(ctx, &director.Options{
 		Loader:   loader,
 		Editor:   editor,
@@ -192,6 +197,7 @@ func runDirector(ctx context.Context, env *ui.Env, f *directorFlags) error {
 				Interfaces: f.interfaces,
 				Await:      true,
 				KeepLinks:  keepLinks,
+				VLANXDP:    vlanXDP,
 			})
 			return err
 		},

@@ -16,7 +16,6 @@ func HookName(i datapath.Interface) string {
 }
 
 // HookReason says why an interface uses its hook. It is empty for an older data path, which stores no reason.
-// HookReason says why an interface uses its hook. It is empty for an older data path, which stores no reason.
 func HookReason(i datapath.Interface) string {
 	why := cmp.Or(i.EffectiveWhy, i.Why)
 	if i.Detail == "" {

@@ -15,6 +15,7 @@ import (
 // cardNotes is what the data path remembers about network cards until it is unloaded. The keys are interface indexes.
 type cardNotes struct {
 	HadLRO   map[int]bool   `json:"had_lro,omitempty"`  // the cards whose LRO it has turned off
+	Stripped map[int]bool   `json:"stripped,omitempty"` // the cards that it has stopped from stripping VLAN tags
 	Refusals map[int]string `json:"refusals,omitempty"` // what a driver said when it refused XDP
 
 	damaged bool // the file has no notes that can be read
@@ -24,7 +25,7 @@ func (n cardNotes) hadLRO() []int { return slices.Sorted(maps.Keys(n.HadLRO)) }
 
 // readCardNotes returns the notes. Versions before 0.5.0 leave none, and a damaged file counts as none.
 func readCardNotes(f pins.Folder) (cardNotes, error) {
-	notes := cardNotes{HadLRO: map[int]bool{}, Refusals: map[int]string{}}
+	notes := cardNotes{HadLRO: map[int]bool{}, Stripped: map[int]bool{}, Refusals: map[int]string{}}
 	if err := pins.RefuseShared(pins.StateFolder()); err != nil {
 		return notes, err
 	}
@@ -40,6 +41,7 @@ func readCardNotes(f pins.Folder) (cardNotes, error) {
 	var stored cardNotes
 	notes.damaged = json.Unmarshal(text, &stored) != nil
 	maps.Copy(notes.HadLRO, stored.HadLRO)
+	maps.Copy(notes.Stripped, stored.Stripped)
 	maps.Copy(notes.Refusals, stored.Refusals)
 	return notes, nil
 }
@@ -106,7 +108,7 @@ func restoreLRO(devices lroSwitch, cards []int) (err error) {
 // RestoreCards undoes all that the data path has changed about cards.
 func RestoreCards(f pins.Folder) error {
 	notes, err := readCardNotes(f)
-	if err != nil || len(notes.HadLRO) == 0 {
+	if err != nil || len(notes.HadLRO)+len(notes.Stripped) == 0 {
 		return err
 	}
 
@@ -114,7 +116,7 @@ func RestoreCards(f pins.Folder) error {
 	if err != nil {
 		return err
 	}
-	return restoreLRO(devices, notes.hadLRO())
+	return errors.Join(restoreLRO(devices, notes.hadLRO()), RestoreStripping(f, devices, nil))
 }
 
 // namesWithLRO returns the names of the cards that merge packets for the attached interfaces.

@@ -39,8 +39,7 @@ func ResetsAtUnload(f pins.Folder) ([]string, error) {
 
 // resets returns the sorted names of the interfaces at XDP and of the given cards, as far as they have a link to lose.
 func (h Hooks) resets(cards []int, devices *pins.Devices) (names []string) {
-	atXDP := slices.DeleteFunc(h.Indexes(), func(index int) bool { return !h.At(index, pins.XDP) })
-	for _, index := range slices.Concat(atXDP, cards) {
+	for _, index := range slices.Concat(h.runningXDP(), cards) {
 		if devices.HasLiveCard(index) {
 			names = append(names, devices.ByIndex[index].Attrs().Name)
 		}

@@ -72,14 +72,12 @@ func (h Hooks) At(index int, hook pins.Hook) bool {
 	return h[index] != 0 && h[index].Hook() == hook
 }
 
-// UseXDP reports whether any interface is attached at XDP.
-func (h Hooks) UseXDP() bool {
-	for index := range h {
-		if h.At(index, pins.XDP) {
-			return true
-		}
-	}
-	return false
+// UseXDP reports whether any interface runs XDP.
+func (h Hooks) UseXDP() bool { return len(h.runningXDP()) > 0 }
+
+// runningXDP returns the indexes of the interfaces to which an XDP program is attached.
+func (h Hooks) runningXDP() []int {
+	return slices.DeleteFunc(h.Indexes(), func(index int) bool { return !h[index].RunsXDP() })
 }
 
 // Indexes returns the indexes of the attached interfaces, in ascending order.
@@ -104,11 +102,15 @@ func (h Hooks) interfaces(devices *pins.Devices) (all []pins.Interface) {
 func (h Hooks) corrected(devices *pins.Devices) Hooks {
 	next := maps.Clone(h)
 	for index, why := range h {
-		if why != pins.DriverHasXDP {
+		if !why.RunsXDP() || why.Asked() {
 			continue
 		}
 
 		chosen := devices.Choose(index)
+		if why == pins.ReadsTags {
+			chosen = devices.ChooseForTrunk(index)
+		}
+
 		awaitsPorts := chosen == pins.VirtualPort && len(devices.XDPPorts(index)) == 0
 		if !chosen.SparesAttached() && !awaitsPorts {
 			next[index] = chosen
@@ -122,8 +124,9 @@ func (h Hooks) corrected(devices *pins.Devices) Hooks {
 func (h Hooks) WithoutResets(devices *pins.Devices) Hooks {
 	next := maps.Clone(h)
 	for index, why := range h {
-		if why.Hook() == pins.XDP && pins.XDPMode(devices.ByIndex[index]) == "" && devices.HasLiveCard(index) {
+		if why.RunsXDP() && pins.XDPMode(devices.ByIndex[index]) == "" && devices.HasLiveCard(index) {
 			next[index] = pins.AvoidsReset
+			next.leaveTrunk(index, devices)
 		}
 	}
 
@@ -166,22 +169,18 @@ func (h Hooks) GainingXDP(devices *pins.Devices) (names []string) {
 // with returns a copy of h, the table of each attached interface's hook (XDP or TC), with the given
 // interfaces added. An interface that is already attached keeps its hook, unless the argument hook
 // is set or XDP no longer suits the interface.
-func (h Hooks) with(interfaces []pins.Interface, hook pins.Hook, devices *pins.Devices) (next Hooks, warnings []string) {
-	next = h.corrected(devices)
+func (h Hooks) with(interfaces []pins.Interface, hook pins.Hook, devices *pins.Devices) Hooks {
+	next := h.corrected(devices)
 	for _, i := range interfaces {
 		switch {
 		case hook == pins.TC:
 			next[i.Index] = pins.AskedForTC
 		case hook == pins.XDP:
 			next[i.Index] = pins.AskedForXDP
-			if devices.CarriesVLANs(i.Index) {
-				warnings = append(warnings,
-					fmt.Sprintf(`%s carries VLANs, and XDP must see their tags: run "ethtool -K %[1]s rxvlan off"`, i.Name))
-			}
 		case hook == pins.Auto || h[i.Index] == 0:
 			next[i.Index] = devices.Choose(i.Index)
 		}
 	}
 
-	return next, warnings
+	return next
 }

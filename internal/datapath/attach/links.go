@@ -29,7 +29,7 @@ func FindLost(f pins.Folder, hooks Hooks) (lost []int, links Links, err error) {
 	}
 
 	for _, index := range append(slices.Collect(maps.Keys(hooks)), pins.Loopback.Index) {
-		complete := runsXDP[index] || !hooks.At(index, pins.XDP)
+		complete := runsXDP[index] || !hooks[index].RunsXDP()
 
 		for _, kind := range hookKinds {
 			if !complete || !kind.wanted(hooks, index) {

@@ -1,12 +1,14 @@
 package attach
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 )
 
-// A Plan says which hook each interface gets at a load. Making a Plan turns LRO off below those interfaces.
+// A Plan says which hook each interface gets at a load. Making a Plan turns LRO off below those interfaces, and the
+// stripping of VLAN tags below the trunks.
 type Plan struct {
 	Devices    *pins.Devices
 	Actual     Hooks // before the load
@@ -27,7 +29,11 @@ func PlanFirst(f pins.Folder, req Request, interfaces []pins.Interface) (*Plan, 
 		return nil, err
 	}
 
-	plan.roster = roster{Auto: len(pins.NamesOrDefault(req.Interfaces)) == 0, Interfaces: map[string]member{}}
+	plan.roster = roster{
+		Auto:       len(pins.NamesOrDefault(req.Interfaces)) == 0,
+		VLANXDP:    req.wantsVLANXDP(false),
+		Interfaces: map[string]member{},
+	}
 	return plan, nil
 }
 
@@ -49,6 +55,9 @@ func PlanMore(
 	}
 
 	r = r.followed(devices, from)
+	r.VLANXDP = req.wantsVLANXDP(r.VLANXDP)
+	req.VLANXDP = &r.VLANXDP
+
 	if len(req.Interfaces) == 0 {
 		for _, name := range r.missing(devices) { // this is how the user says that they are gone for good
 			delete(r.Interfaces, name)
@@ -93,8 +102,10 @@ func (p *Plan) SaveRoster() error {
 	return writeRoster(p.folder, p.roster)
 }
 
-// RestoreLRO turns LRO on again where the plan has turned it off.
-func (p *Plan) RestoreLRO() error { return restoreLRO(p.Devices, p.hadLRO) }
+// RestoreCards undoes what the plan has changed about cards.
+func (p *Plan) RestoreCards() error {
+	return errors.Join(restoreLRO(p.Devices, p.hadLRO), RestoreStripping(p.folder, p.Devices, p.Actual))
+}
 
 // planHooks chooses the hooks for a load, and turns LRO off below those interfaces. The callback returns the hooks that
 // stay, and the interfaces to add.
@@ -117,7 +128,10 @@ func planHooks(f pins.Folder, req Request, wanted func(*pins.Devices) (Hooks, []
 	if len(plan.hadLRO) > 0 {
 		err = choose() // mlx5, for one, says that it has no XDP while LRO is on
 	}
+	if err != nil {
+		return plan, err
+	}
 
-	plan.Warnings = slices.Concat(plan.Warnings, lroWarnings)
-	return plan, err
+	plan.Warnings = slices.Concat(plan.Warnings, lroWarnings, StopStripping(f, plan.Devices, plan.Desired))
+	return plan, nil
 }

@@ -13,6 +13,7 @@ type Request struct {
 	Hook       pins.Hook // for those interfaces; empty: attached ones keep theirs, and Drover chooses for the others
 	Await      bool      // interfaces that don't exist yet are no error
 	KeepLinks  bool      // a card that has a carrier gets TC, because attaching XDP may reset its link
+	VLANXDP    *bool     // whether XDP reads VLAN tags on all trunks that can; nil: as before, or off
 }
 
 // Resolve returns the interfaces that a load attaches to. An unusable one causes a warning and does not block
@@ -51,12 +52,29 @@ func (req Request) Resolve() (interfaces []pins.Interface, warnings []string, er
 	return interfaces, append(warnings, ports...), err
 }
 
+// wantsVLANXDP returns the setting that results from the request.
+func (req Request) wantsVLANXDP(before bool) bool {
+	if req.VLANXDP == nil {
+		return before
+	}
+	return *req.VLANXDP
+}
+
 // chooseHooks returns the hooks that result from attaching to these interfaces too. If they are too
 // many, it fails for an interface that the user has named, and leaves any other out with a warning.
 func (req Request) chooseHooks(
 	attached Hooks, interfaces []pins.Interface, devices *pins.Devices,
 ) (Hooks, []string, error) {
-	hooks, warnings := attached.with(interfaces, req.Hook, devices)
+	hooks := attached.with(interfaces, req.Hook, devices).withVLANXDP(req.wantsVLANXDP(false), devices)
+
+	var warnings []string
+	for _, i := range interfaces {
+		if req.Hook == pins.XDP && hooks[i.Index] == pins.AskedForXDP && devices.CarriesVLANs(i.Index) {
+			warnings = append(warnings,
+				fmt.Sprintf(`%s carries VLANs, and XDP must see their tags: run "ethtool -K %[1]s rxvlan off"`, i.Name))
+		}
+	}
+
 	if req.KeepLinks {
 		hooks = hooks.WithoutResets(devices)
 	}

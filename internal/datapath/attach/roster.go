@@ -17,7 +17,8 @@ import (
 // A roster lists by name the interfaces that should have a hook. The BPF map of attached interfaces ("doors") is not
 // enough: it holds interface indexes, and a bond or VLAN that is created again gets a new index.
 type roster struct {
-	Auto       bool              `json:"auto,omitempty"` // the user named no interface, so all with a global address get a hook
+	Auto       bool              `json:"auto,omitempty"`     // the user named no interface, so all with a global address get a hook
+	VLANXDP    bool              `json:"vlan_xdp,omitempty"` // XDP reads VLAN tags on all trunks that can
 	Interfaces map[string]member `json:"interfaces"`
 }
 
@@ -57,11 +58,7 @@ func writeRoster(f pins.Folder, r roster) error {
 
 func (r roster) add(interfaces ...pins.Interface) {
 	for _, i := range interfaces {
-		m := member{Index: i.Index}
-		if i.Asked {
-			m.Hook = i.Hook
-		}
-		r.Interfaces[i.Name] = m
+		r.Interfaces[i.Name] = member{Index: i.Index, Hook: i.AskedHook()}
 	}
 }
 
@@ -93,13 +90,13 @@ func Expect(f pins.Folder, hooks map[string]pins.Hook) error {
 }
 
 func (r roster) equal(other roster) bool {
-	return r.Auto == other.Auto && maps.Equal(r.Interfaces, other.Interfaces)
+	return r.Auto == other.Auto && r.VLANXDP == other.VLANXDP && maps.Equal(r.Interfaces, other.Interfaces)
 }
 
 // followed returns a copy of the roster (the interfaces that should have a hook) with each interface's current index. A
 // renamed interface is listed under its old and its new name, because it may be created again under either.
 func (r roster) followed(devices *pins.Devices, attached Hooks) roster {
-	next := roster{Auto: r.Auto, Interfaces: maps.Clone(r.Interfaces)}
+	next := roster{Auto: r.Auto, VLANXDP: r.VLANXDP, Interfaces: maps.Clone(r.Interfaces)}
 	for name, m := range r.Interfaces {
 		if index := devices.IndexOf(name); index != 0 {
 			next.Interfaces[name] = member{Index: index, Hook: m.Hook}
@@ -185,7 +182,7 @@ func (r roster) hooks(devices *pins.Devices, attached Hooks, needed, addressed [
 		add(index, pins.NotNamed)
 	}
 
-	return next
+	return next.withVLANXDP(r.VLANXDP, devices)
 }
 
 // standInIndex returns the index that the roster has for an interface that has never existed. Real ones are smaller.

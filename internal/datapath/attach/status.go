@@ -16,6 +16,7 @@ type Status struct {
 	LRO        []string         // cards that have LRO on
 	NeedTC     []pins.Interface // interfaces that use XDP and no longer suit it
 	OtherVLANs []string         // VLANs on attached interfaces that are not attached themselves
+	VLANXDP    bool             // the user has asked for XDP on trunks
 	Loopback   bool             // lo is up and has its hook
 
 	// Shared has the other programs that see an interface's incoming packets, by interface index.
@@ -49,6 +50,7 @@ func addInterfaces(f pins.Folder, s *Status) error {
 	}
 
 	r = r.followed(devices, attached)
+	s.VLANXDP = r.VLANXDP
 	s.Missing = r.missing(devices)
 	s.LRO = namesWithLRO(devices, attached)
 	s.addUnattached(r, attached, devices)
@@ -62,7 +64,7 @@ func addInterfaces(f pins.Folder, s *Status) error {
 		if corrected[i.Index] != attached[i.Index] {
 			s.NeedTC = append(s.NeedTC, devices.Interface(i.Index, corrected[i.Index]))
 		}
-		if err := addPlace(f, s, i, devices); err != nil {
+		if err := addPlace(f, s, i, attached[i.Index], devices); err != nil {
 			return err
 		}
 	}
@@ -91,24 +93,7 @@ func (s *Status) addUnattached(r roster, attached Hooks, devices *pins.Devices) 
 	}
 }
 
-// addAdvice says for each card at TC what its driver objects to, and which commands would give it XDP.
-func addAdvice(f pins.Folder, interfaces []pins.Interface, attached Hooks, devices *pins.Devices) error {
-	notes, err := readCardNotes(f)
-	if err != nil {
-		return err
-	}
-
-	for at := range interfaces {
-		i := &interfaces[at]
-		advice := devices.Advise(i.Index, attached[i.Index], notes.Refusals[i.Index])
-
-		i.Detail = advice.Detail
-		i.Remedy = advice.Remedy("drover", "datapath", "load", "--hook", string(advice.Then), "-i", i.Name)
-	}
-	return nil
-}
-
-func addPlace(f pins.Folder, s *Status, i pins.Interface, devices *pins.Devices) error {
+func addPlace(f pins.Folder, s *Status, i pins.Interface, why pins.Reason, devices *pins.Devices) error {
 	kind := entryHook
 	device := devices.ByIndex[i.Index]
 
@@ -122,12 +107,12 @@ func addPlace(f pins.Folder, s *Status, i pins.Interface, devices *pins.Devices)
 	}
 
 	runsXDP := pins.XDPMode(device) != ""
-	if !place.Attached || i.Hook == pins.XDP && !runsXDP {
+	if !place.Attached || why.RunsXDP() && !runsXDP {
 		s.Detached = append(s.Detached, i.Name)
 		return nil
 	}
 
-	if i.Hook == pins.TC && runsXDP {
+	if !why.RunsXDP() && runsXDP {
 		place.Before = append([]string{pins.XDPProgram(device) + " (XDP)"}, place.Before...)
 	}
 	if len(place.Before)+len(place.After) > 0 {

@@ -114,11 +114,14 @@ func (s *Survey) Missing() []string { return s.roster.missing(s.Devices) }
 // CardsWithLRO returns the names of the cards that merge packets for the desired interfaces.
 func (s *Survey) CardsWithLRO() []string { return namesWithLRO(s.Devices, s.Desired) }
 
-// TurnOffLRO turns LRO off below the interfaces that are about to get a hook. An interface that is attached already
-// keeps its LRO: an upgrade, which leaves it on, must lead to no reset.
-func (s *Survey) TurnOffLRO() (warnings []string) {
+// TurnOffOffloads turns LRO off below the interfaces that are about to get a hook, and the stripping of tags below those that
+// are about to read tags. Other interfaces keep both: an upgrade, which leaves LRO on, must lead to no reset.
+func (s *Survey) TurnOffOffloads() (warnings []string) {
 	_, warnings = turnOffLRO(s.folder, s.Devices, s.Desired.addedTo(s.Actual))
-	return warnings
+
+	newTrunks := maps.Clone(s.Desired)
+	maps.DeleteFunc(newTrunks, func(index int, _ pins.Reason) bool { return s.Actual[index].ReadsTags() })
+	return append(warnings, StopStripping(s.folder, s.Devices, newTrunks)...)
 }
 
 // SaveRoster saves the roster, if it has changed.

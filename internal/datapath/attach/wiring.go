@@ -25,6 +25,7 @@ type Wiring struct {
 // Programs are the programs that a Wiring attaches. A TC program that an older version lacks is nil.
 type Programs struct {
 	XDP      *ebpf.Program // the entry at XDP
+	Trunk    *ebpf.Program // the entry at XDP that reads VLAN tags
 	TC       *ebpf.Program // the entry at TC
 	HandOver *ebpf.Program // takes the frames that XDP hands to TC
 	Egress   *ebpf.Program // at the egress of each attached interface
@@ -99,20 +100,31 @@ func (w *Wiring) partnerOfXDP(i pins.Interface) pins.Anchor {
 }
 
 func (w *Wiring) connectXDP() error {
-	for _, i := range handOverHook.among(w.Hooks, w.Devices) {
-		err := w.Folder.AttachNative(w.Programs.XDP, i)
+	for _, i := range w.Hooks.interfaces(w.Devices) {
+		if !w.Hooks[i.Index].RunsXDP() {
+			continue
+		}
+
+		program := w.Programs.XDP
+		if i.ReadsTags {
+			program = w.Programs.Trunk
+		}
+
+		err := w.Folder.AttachNative(program, i)
 		_, taken := errors.AsType[*pins.ForeignProgramError](err)
 		refusal, refused := errors.AsType[*pins.RefusalError](err)
 		switch {
 		case taken && !i.Asked:
 			// Another program has XDP. The user did not choose that hook, so fall back to TC.
 			w.Hooks[i.Index] = pins.XDPTaken
+			w.Hooks.leaveTrunk(i.Index, w.Devices)
 
 		case taken:
 			return err
 
 		case refused:
 			w.Hooks[i.Index] = pins.DriverRefused
+			w.Hooks.leaveTrunk(i.Index, w.Devices)
 			w.Warnings = append(w.Warnings, err.Error()+"; it uses TC")
 
 			note := func(n cardNotes) { n.Refusals[i.Index] = refusal.Said.Error() }
@@ -154,7 +166,7 @@ func (w *Wiring) dropXDP() error {
 
 	dropped := false
 	for pin, i := range links {
-		if w.Hooks.At(i.Index, pins.XDP) {
+		if w.Hooks[i.Index].RunsXDP() {
 			continue
 		}
 

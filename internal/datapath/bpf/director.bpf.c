@@ -38,6 +38,7 @@
 #ifndef HOOK_TC
 #include "maps/attached.h"
 #include "calls.h"
+#include "hook/trunk.h"
 #endif
 
 char _license[] SEC("license") = "Dual BSD/GPL";

@@ -62,6 +62,14 @@ func newDevices(all []netlink.Link, features map[int]driverFeatures) *Devices {
 // Choose picks the hook for an interface: XDP for a physical device whose driver supports it, and TC otherwise. Before
 // Linux 6.3 the kernel does not report driver support, and only attaching shows it.
 func (d *Devices) Choose(index int) Reason {
+	why := d.chooseByDriver(index)
+	if d.CarriesVLANs(index) && d.IsPhysical(index) && why != DriverLacksXDP {
+		return CarriesVLANs
+	}
+	return why
+}
+
+func (d *Devices) chooseByDriver(index int) Reason {
 	const needed = driverRuns | driverRedirect
 	switch {
 	case !d.IsPhysical(index) && d.isBond(index):
@@ -70,8 +78,6 @@ func (d *Devices) Choose(index int) Reason {
 		return VirtualDevice
 	case d.features != nil && d.features[index]&needed != needed:
 		return DriverLacksXDP
-	case d.CarriesVLANs(index):
-		return CarriesVLANs
 	case d.hasDriver(index, driverVMXNet3):
 		return DriverUnsafe
 	case d.hidesHeaders(index):
@@ -111,7 +117,7 @@ func (d *Devices) AcceptsRedirects(index int) bool {
 // reason for the interface's hook, or 0 if it has none. A user asks for TC to get round a driver's
 // bug.
 func (d *Devices) Distrusts(index int, why Reason) bool {
-	return why == AskedForTC || why != AskedForXDP && d.hasDriver(index, driverVMXNet3)
+	return why == AskedForTC || !why.ForcesXDP() && d.hasDriver(index, driverVMXNet3)
 }
 
 // Interface returns the description of the device with the given index: its name, its hook, and the
@@ -120,6 +126,11 @@ func (d *Devices) Interface(index int, why Reason) Interface {
 	i := Interface{Index: index, Mode: ModeGeneric, Hook: why.Hook(), Why: why.String(), Asked: why.Asked()}
 	if device := d.ByIndex[index]; device != nil {
 		i.Name = device.Attrs().Name
+	}
+
+	i.ReadsTags = why.ReadsTags()
+	if vlan, isVLAN := d.VLAN(index); isVLAN && why == TrunkReadsTags {
+		i.Trunk = d.ByIndex[vlan.Trunk].Attrs().Name
 	}
 
 	if i.Hook == XDP {

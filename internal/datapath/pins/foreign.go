@@ -13,6 +13,9 @@ const ServerProgram = "drover_decap"
 // DirectorProgram is the name of the director's XDP program.
 const DirectorProgram = "drover_xdp"
 
+// trunkProgram is the name of its XDP program on a trunk.
+const trunkProgram = "drover_xdp_vlan"
+
 // A ForeignProgramError reports that an interface already runs another XDP program.
 type ForeignProgramError struct {
 	Interface string
@@ -26,7 +29,7 @@ func (e *ForeignProgramError) Error() string {
 	case ServerProgram:
 		return fmt.Sprintf("interface %s unpacks tunnels for a real server, and can have only one XDP program: "+
 			"choose other interfaces, or \"drover realserver up --tunnel kernel\" there", e.Interface)
-	case DirectorProgram:
+	case DirectorProgram, trunkProgram:
 		return fmt.Sprintf("interface %s has the director's data path, and can have only one XDP program: "+
 			"choose another interface, or --tunnel kernel", e.Interface)
 	}

@@ -22,6 +22,9 @@ type Interface struct {
 	Why   string `json:"why,omitempty"`   // the reason for that hook
 	Asked bool   `json:"asked,omitempty"` // the user chose the hook
 
+	ReadsTags bool   `json:"reads_tags,omitempty"` // XDP takes the frames of its VLANs
+	Trunk     string `json:"trunk,omitempty"`      // of a VLAN at XDP: the interface that runs the program
+
 	// Only a status has the rest.
 
 	Detail string   `json:"detail,omitempty"` // what the driver objects to, in its own words if it has any
@@ -29,6 +32,18 @@ type Interface struct {
 	// The hook that carries the traffic. It is tc, although Hook is xdp, while TC does what the driver fails to do.
 	EffectiveHook Hook   `json:"effective_hook,omitempty"`
 	EffectiveWhy  string `json:"effective_why,omitempty"` // the reason for that hook
+}
+
+// AskedHook returns the hook that the user chose, or "".
+func (i Interface) AskedHook() Hook {
+	switch {
+	case !i.Asked:
+		return ""
+	case i.ReadsTags:
+		return XDP
+	}
+
+	return i.Hook
 }
 
 // ErrNoInterface says that there is nothing to attach to.

@@ -1,8 +1,6 @@
 package pins
 
 import (
-	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/vishvananda/netlink"
@@ -13,50 +11,13 @@ import (
 // With large receive offload (LRO), a card merges packets in a way that can't be undone. Such packets are too big to
 // forward, so Linux turns LRO off where it forwards. It does not know that the data path forwards.
 
+func (d *Devices) lro() offload { return offload{"LRO", d.settings.LRO, d.settings.SetLRO} }
+
 // CardsWithLRO returns the cards below these interfaces that have LRO on, each once.
-func (d *Devices) CardsWithLRO(indexes []int) (cards []Interface) {
-	seen := map[int]bool{}
-	for _, index := range indexes {
-		for _, card := range d.Cards(index) {
-			if seen[card.Attrs().Index] {
-				continue
-			}
-			seen[card.Attrs().Index] = true
-
-			if on, _ := d.settings.LRO(card.Attrs().Name); on { // a card that does not say has none
-				cards = append(cards, Interface{Name: card.Attrs().Name, Index: card.Attrs().Index})
-			}
-		}
-	}
-
-	return cards
-}
+func (d *Devices) CardsWithLRO(indexes []int) []Interface { return d.cardsWith(d.lro(), indexes) }
 
 // SetLRO turns a card's LRO on or off, and waits for its link.
-func (d *Devices) SetLRO(index int, on bool) error {
-	name := d.ByIndex[index].Attrs().Name
-	state := "off"
-	if on {
-		state = "on"
-	}
-
-	err := d.withReset(index, "turning LRO "+state+" for", func() error {
-		if err := d.settings.SetLRO(name, on); err != nil {
-			return err
-		}
-
-		is, err := d.settings.LRO(name)
-		if err == nil && is != on {
-			return errors.New("its driver did not follow")
-		}
-
-		return err
-	})
-	if err != nil {
-		return fmt.Errorf("turn LRO %s for %s: %w", state, name, err)
-	}
-	return nil
-}
+func (d *Devices) SetLRO(index int, on bool) error { return d.setOffload(d.lro(), index, on) }
 
 // KernelForwards reports whether the kernel forwards packets that arrive by a card: it is below a bridge, or below an
 // interface with forwarding on.

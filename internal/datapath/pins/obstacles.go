@@ -35,7 +35,25 @@ const noXDPAtAll = "does not support XDP"
 
 // Advise explains why an interface uses TC. driverSaid is the Said of its RefusalError, if there was one.
 func (d *Devices) Advise(index int, why Reason, driverSaid string) Advice {
-	if why.Hook() == XDP || !d.IsPhysical(index) {
+	advice := d.advise(index, why, driverSaid, d.Choose)
+	if advice.Then == "" || !d.CarriesVLANs(index) {
+		return advice
+	}
+
+	for _, card := range d.Cards(index) {
+		advice.Commands = append(advice.Commands, shell.Quote("ethtool", "-K", card.Attrs().Name, "rxvlan", "off"))
+	}
+	advice.Then = XDP
+	return advice
+}
+
+// AdviseTrunk is Advise for a trunk on which XDP may read tags.
+func (d *Devices) AdviseTrunk(index int, why Reason, driverSaid string) Advice {
+	return d.advise(index, why, driverSaid, d.ChooseForTrunk)
+}
+
+func (d *Devices) advise(index int, why Reason, driverSaid string, choose func(index int) Reason) Advice {
+	if why.RunsXDP() || !d.IsPhysical(index) {
 		return Advice{}
 	}
 
@@ -46,7 +64,7 @@ func (d *Devices) Advise(index int, why Reason, driverSaid string) Advice {
 	}
 
 	// The settings may have changed since the hook was chosen.
-	current := d.Choose(index)
+	current := choose(index)
 	obstacles := d.obstacles(index, why == DriverRefused)
 	for _, o := range obstacles {
 		details = append(details, o.what)
@@ -61,11 +79,6 @@ func (d *Devices) Advise(index int, why Reason, driverSaid string) Advice {
 		return Advice{}
 	case current == DriverLacksXDP && d.hasDriver(index, driverGVE): // its queue format has none, however few queues
 		return Advice{}
-	case d.CarriesVLANs(index):
-		for _, card := range d.Cards(index) {
-			advice.Commands = append(advice.Commands, shell.Quote("ethtool", "-K", card.Attrs().Name, "rxvlan", "off"))
-		}
-		advice.Then = XDP
 	case current == DriverUnsafe:
 		advice.Then = XDP
 	default:

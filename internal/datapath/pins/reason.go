@@ -13,7 +13,7 @@ const (
 // A Reason says which hook an interface gets, and why. Pinned maps hold these numbers: add new ones at the end.
 type Reason uint32
 
-// The reasons. The first two choose XDP, all others TC.
+// The reasons.
 const (
 	DriverHasXDP Reason = iota + 1
 	AskedForXDP
@@ -32,6 +32,9 @@ const (
 	AvoidsReset
 	DropsLargeFrames
 	DropsAtFirst
+	ReadsTags       // a trunk: XDP takes the frames of its VLANs, and TC the untagged ones
+	AskedToReadTags // the same, on a trunk for which the user chose XDP
+	TrunkReadsTags  // a VLAN of such a trunk
 )
 
 var reasonTexts = map[Reason]string{
@@ -53,6 +56,10 @@ var reasonTexts = map[Reason]string{
 
 	DropsLargeFrames: "with XDP, its driver drops large frames",
 	DropsAtFirst:     "its driver drops large frames after XDP is attached",
+
+	ReadsTags:       "XDP takes only the frames of its VLANs",
+	AskedToReadTags: "XDP takes only the frames of its VLANs",
+	TrunkReadsTags:  "its card reads VLAN tags at XDP",
 }
 
 // String returns the reason as a clause that completes "eth0 uses TC, because".
@@ -60,15 +67,24 @@ func (r Reason) String() string { return reasonTexts[r] }
 
 // Hook returns the hook that the reason implies.
 func (r Reason) Hook() Hook {
-	if r == DriverHasXDP || r == AskedForXDP {
+	if r == DriverHasXDP || r == AskedForXDP || r == TrunkReadsTags {
 		return XDP
 	}
 	return TC
 }
+
+// ReadsTags reports whether the interface is a trunk whose XDP program reads tags.
+func (r Reason) ReadsTags() bool { return r == ReadsTags || r == AskedToReadTags }
+
+// RunsXDP reports whether an XDP program is attached to the interface itself.
+func (r Reason) RunsXDP() bool { return r == DriverHasXDP || r == AskedForXDP || r.ReadsTags() }
+
+// ForcesXDP reports whether the user chose XDP, whatever the device is.
+func (r Reason) ForcesXDP() bool { return r == AskedForXDP || r == AskedToReadTags }
 
 // SparesAttached reports whether a reason for TC speaks only against attaching XDP. Where XDP runs already, it loses no
 // frame, and may stay.
 func (r Reason) SparesAttached() bool { return r == HidesHeaders || r == DropsAtFirst }
 
 // Asked reports whether the user chose the hook explicitly.
-func (r Reason) Asked() bool { return r == AskedForXDP || r == AskedForTC }
+func (r Reason) Asked() bool { return r.ForcesXDP() || r == AskedForTC }

@@ -13,6 +13,8 @@ type settings struct {
 	SetMTU       func(device netlink.Link, mtu int) error
 	LRO          func(card string) (bool, error)
 	SetLRO       func(card string, on bool) error
+	Stripping    func(card string) (bool, error)
+	SetStripping func(card string, on bool) error
 	Channels     func(card string) (most, current ethtool.Channels, err error)
 	Forwards     func(name string) bool
 	PossibleCPUs func() (int, error)
@@ -23,6 +25,8 @@ var kernelSettings = settings{
 	SetMTU:       netlink.LinkSetMTU,
 	LRO:          ethtool.LRO,
 	SetLRO:       ethtool.SetLRO,
+	Stripping:    ethtool.Stripping,
+	SetStripping: ethtool.SetStripping,
 	Channels:     ethtool.ReadChannels,
 	Forwards:     forwards,
 	PossibleCPUs: ebpf.PossibleCPU,

@@ -41,6 +41,19 @@ func (d *Devices) XDPPorts(index int) (all []int) {
 	return all
 }
 
+// SeenByXDP returns the interface indexes that an interface's XDP program sees: its own, and those of its XDPPorts.
+func (d *Devices) SeenByXDP(index int) []int { return append([]int{index}, d.XDPPorts(index)...) }
+
+// CardIndexes returns the indexes of the Cards of these interfaces.
+func (d *Devices) CardIndexes(interfaces []int) (indexes []int) {
+	for _, index := range interfaces {
+		for _, card := range d.Cards(index) {
+			indexes = append(indexes, card.Attrs().Index)
+		}
+	}
+	return indexes
+}
+
 // Cards returns the network cards by which an interface receives its packets: itself, its ports, and the cards of its
 // parent.
 func (d *Devices) Cards(index int) (cards []netlink.Link) {

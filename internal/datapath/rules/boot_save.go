@@ -48,7 +48,7 @@ func loadLines(s *datapath.Status) string {
 	for _, i := range s.Interfaces {
 		hook := ""
 		if i.Asked {
-			hook = " --hook " + string(i.Hook)
+			hook = " --hook " + string(i.AskedHook())
 		}
 		named[hook] += " --interface " + shell.Quote(InterfaceValue(i.Name))
 	}
@@ -62,9 +62,14 @@ func loadLines(s *datapath.Status) string {
 		size = fmt.Sprintf(" --connections %d", s.Capacity)
 	}
 
+	vlans := ""
+	if s.VLANXDP {
+		vlans = " --vlan-xdp"
+	}
+
 	var lines strings.Builder
 	for _, hook := range slices.Sorted(maps.Keys(named)) {
-		lines.WriteString("datapath load" + named[hook] + size + hook + "\n")
+		lines.WriteString("datapath load" + named[hook] + size + hook + vlans + "\n")
 	}
 
 	return lines.String()

@@ -9,8 +9,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// flagLRO is ETH_FLAG_LRO.
-const flagLRO = 1 << 15
+// These are ETH_FLAG_RXVLAN and ETH_FLAG_LRO.
+const (
+	flagStripping = 1 << 8
+	flagLRO       = 1 << 15
+)
 
 // value is struct ethtool_value.
 type value struct{ command, data uint32 }
@@ -21,21 +24,31 @@ func Set(device string, command, data uint32) error {
 }
 
 // LRO reports whether large receive offload is on.
-func LRO(device string) (bool, error) {
-	flags, err := readFlags(device)
-	return flags&flagLRO != 0, err
-}
+func LRO(device string) (bool, error) { return hasFlag(device, flagLRO) }
 
 // SetLRO turns large receive offload on or off. The kernel may accept the request and change nothing.
-func SetLRO(device string, on bool) error {
+func SetLRO(device string, on bool) error { return setFlag(device, flagLRO, on) }
+
+// Stripping reports whether the device takes VLAN tags off the frames that it receives (rxvlan).
+func Stripping(device string) (bool, error) { return hasFlag(device, flagStripping) }
+
+// SetStripping turns that on or off. The kernel may accept the request and change nothing.
+func SetStripping(device string, on bool) error { return setFlag(device, flagStripping, on) }
+
+func hasFlag(device string, flag uint32) (bool, error) {
+	flags, err := readFlags(device)
+	return flags&flag != 0, err
+}
+
+func setFlag(device string, flag uint32, on bool) error {
 	flags, err := readFlags(device)
 	if err != nil {
 		return err
 	}
 
-	flags &^= flagLRO
+	flags &^= flag
 	if on {
-		flags |= flagLRO
+		flags |= flag
 	}
 	return Set(device, unix.ETHTOOL_SFLAGS, flags)
 }

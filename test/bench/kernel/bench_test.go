@@ -25,6 +25,7 @@ const (
 	ipvs = iota
 	byXDP
 	byTC
+	byVLANs // at XDP, from one VLAN to another
 	directors
 )
 
@@ -63,9 +64,10 @@ func TestBench(t *testing.T) {
 
 	b := &bench{wire: newWire(t), Options: options}
 	b.directors = [...]*director{
-		ipvs:  newDirector(t, "ipvs", "ipvsadm"),
-		byXDP: newDrover(t, "by-xdp", os.Getenv("DROVER"), "--hook", "xdp"),
-		byTC:  newDrover(t, "by-tc", os.Getenv("DROVER"), "--hook", "tc"),
+		ipvs:    newDirector(t, "ipvs", false, "ipvsadm"),
+		byXDP:   newDrover(t, "by-xdp", os.Getenv("DROVER"), "--hook", "xdp"),
+		byTC:    newDrover(t, "by-tc", os.Getenv("DROVER"), "--hook", "tc"),
+		byVLANs: newDrover(t, "by-vlans", os.Getenv("DROVER"), "--hook", "xdp", "--vlan-xdp", "-i", "clients", "-i", "servers"),
 	}
 
 	for _, i := range []int{ipvs, byTC} {
@@ -90,12 +92,12 @@ func TestBench(t *testing.T) {
 func (b *bench) traffic() {
 	times := rounds.Table{
 		Title:   "Microseconds for a frame, the generator's taken off: medians",
-		Columns: []string{"case", "generator", "ip_vs", "XDP", "TC"},
+		Columns: []string{"case", "generator", "ip_vs", "XDP", "TC", "VLANs"},
 	}
 
 	kernel := rounds.Table{
 		Title:   "Times as fast as ip_vs: median (least .. most)",
-		Columns: []string{"case", "XDP", "TC"},
+		Columns: []string{"case", "XDP", "TC", "VLANs, of XDP"},
 	}
 
 	for _, c := range trafficCases {
@@ -107,16 +109,19 @@ func (b *bench) traffic() {
 		median := func(v rounds.Values) string { return fmt.Sprintf("%.2f", v.Median()) }
 		times.Row(map[string]any{
 			"case": c.name, "generator_us": generator, "ipvs_us": us[ipvs], "xdp_us": us[byXDP], "tc_us": us[byTC],
-		}, c.name, median(generator), median(us[ipvs]), median(us[byXDP]), median(us[byTC]))
+			"vlans_us": us[byVLANs],
+		}, c.name, median(generator), median(us[ipvs]), median(us[byXDP]), median(us[byTC]), median(us[byVLANs]))
 
 		xdp := us[ipvs].Over(us[byXDP])
 		tc := us[ipvs].Over(us[byTC])
-		kernel.Row(map[string]any{"case": c.name, "ratio": xdp, "tc_ratio": tc},
-			c.name, xdp.Text(1), tc.Text(2))
+		vlans := us[byXDP].Over(us[byVLANs])
+		kernel.Row(map[string]any{"case": c.name, "ratio": xdp, "tc_ratio": tc, "vlans_ratio": vlans},
+			c.name, xdp.Text(1), tc.Text(2), vlans.Text(2))
 	}
 
 	times.Note("%d rounds, in turn, on one CPU of an emulated machine (QEMU, no KVM).", b.Rounds)
 	times.Note("A round's time is that of the fastest of %d volleys.", volleys)
+	kernel.Note("The last column is the speed between two VLANs with --vlan-xdp, as a share of XDP's without tags.")
 	times.Note("The generator's time is that of frames that go straight to the counter.")
 
 	for _, table := range []*rounds.Table{&times, &kernel} {

@@ -33,6 +33,9 @@ var (
 	routerMAC  = net.HardwareAddr{2, 0, 0, 0, 2, 0xfe}
 )
 
+// The VLANs of the director that has any.
+const clientsVLAN, serversVLAN = 10, 20
+
 // servers is how many there are behind each VIP: 198.51.100.2 and so on.
 const servers = 4
 
@@ -51,10 +54,11 @@ var (
 
 // A director is one of those that are compared, in a namespace of its own.
 type director struct {
-	t       *testing.T
-	name    string
-	ipvsadm []string // the command
-	drover  []string // the command; nil for ip_vs
+	t        *testing.T
+	name     string
+	ipvsadm  []string // the command
+	drover   []string // the command; nil for ip_vs
+	hasVLANs bool     // front and back each carry a VLAN, which has their addresses
 
 	lastDrops map[string]uint64 // see locateLosses
 }
@@ -62,28 +66,34 @@ type director struct {
 // newDirector makes one between the clients' and the servers' namespaces:
 //
 //	clients: NAME -- front (192.0.2.1, the VIPs) DIRECTOR back (198.51.100.1) -- NAME: servers
-func newDirector(t *testing.T, name string, ipvsadm ...string) *director {
-	d := &director{t: t, name: name, ipvsadm: ipvsadm}
+func newDirector(t *testing.T, name string, hasVLANs bool, ipvsadm ...string) *director {
+	d := &director{t: t, name: name, ipvsadm: ipvsadm, hasVLANs: hasVLANs}
 	addNamespace(t, d.namespace())
 	d.attach("front", clientsSide)
 	d.attach("back", serversSide)
 
-	commands := []string{
-		fmt.Sprintf("link set front address %v up", frontMAC),
-		"link set back up",
-		"address add 192.0.2.1/24 dev front",
-		"address add 198.51.100.1/24 dev back",
-		fmt.Sprintf("neighbour add 192.0.2.254 lladdr %v dev front nud permanent", routerMAC),
-		"route add 203.0.113.0/24 via 192.0.2.254",
+	front, back := "front", "back"
+	commands := []string{fmt.Sprintf("link set front address %v up", frontMAC), "link set back up"}
+	if hasVLANs {
+		front, back = "clients", "servers"
+		commands = append(commands,
+			fmt.Sprintf("link add %s link front up type vlan id %d", front, clientsVLAN),
+			fmt.Sprintf("link add %s link back up type vlan id %d", back, serversVLAN))
 	}
 
+	commands = append(commands,
+		"address add 192.0.2.1/24 dev "+front,
+		"address add 198.51.100.1/24 dev "+back,
+		fmt.Sprintf("neighbour add 192.0.2.254 lladdr %v dev %s nud permanent", routerMAC, front),
+		"route add 203.0.113.0/24 via 192.0.2.254")
+
 	for _, m := range []mode{dr, nat, tun} {
-		commands = append(commands, fmt.Sprintf("address add %v/32 dev front", m.vip))
+		commands = append(commands, fmt.Sprintf("address add %v/32 dev %s", m.vip, front))
 	}
 
 	for host := range servers {
-		commands = append(commands, fmt.Sprintf("neighbour add %v lladdr 02:00:00:00:03:%02x dev back nud permanent",
-			server(host), 2+host))
+		commands = append(commands, fmt.Sprintf("neighbour add %v lladdr 02:00:00:00:03:%02x dev %s nud permanent",
+			server(host), 2+host, back))
 	}
 
 	batch := strings.NewReader(strings.Join(commands, "\n") + "\n")
@@ -108,7 +118,7 @@ func server(i int) netip.Addr { return netip.AddrFrom4([4]byte{198, 51, 100, byt
 // newDrover makes a director with a data path. Each has pins of its own.
 func newDrover(t *testing.T, name, program string, flags ...string) *director {
 	drover := []string{"env", "DROVER_RUN=/run/drover-" + name, program}
-	d := newDirector(t, name, drover[0], drover[1], filepath.Join(filepath.Dir(program), "ipvsadm"))
+	d := newDirector(t, name, slices.Contains(flags, "--vlan-xdp"), drover[0], drover[1], filepath.Join(filepath.Dir(program), "ipvsadm"))
 	d.drover = drover
 
 	inside(t, d.namespace(), func() {
@@ -118,6 +128,14 @@ func newDrover(t *testing.T, name, program string, flags ...string) *director {
 	t.Cleanup(func() { d.run(nil, append(drover, "datapath", "unload")...) })
 
 	return d
+}
+
+// receives returns the flows as they arrive at the director.
+func (d *director) receives(f framesFlows) framesFlows {
+	if d.hasVLANs {
+		return inVLAN(f, clientsVLAN)
+	}
+	return f
 }
 
 // balance makes a service for each mode.

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"net"
 	"net/netip"
+	"slices"
 )
 
 // TCP flags (RFC 9293, Section 3.1).
@@ -79,4 +80,21 @@ func gcd(a, b uint32) uint32 {
 		a, b = b, a%b
 	}
 	return a
+}
+
+// inVLAN returns the same flows with a tag in each frame.
+func inVLAN(f framesFlows, id uint16) framesFlows {
+	frame := binary.LittleEndian.AppendUint64(nil, f.Head)[:2]
+	for _, word := range f.Words {
+		frame = binary.LittleEndian.AppendUint64(frame, word)
+	}
+
+	tag := binary.BigEndian.AppendUint16([]byte{0x81, 0}, id)
+	frame = slices.Insert(frame, 12, tag...)
+
+	f.TagLength = uint64(len(tag))
+	for i := range f.Words {
+		f.Words[i] = binary.LittleEndian.Uint64(frame[2+len(tag)+8*i:])
+	}
+	return f
 }

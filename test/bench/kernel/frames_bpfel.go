@@ -24,17 +24,18 @@ const (
 )
 
 type framesFlows struct {
-	_       structs.HostLayout
-	Count   uint32
-	Stride  uint32
-	Next    uint32
-	Made    uint32
-	Ifindex uint32
-	TcpSum  uint32
-	Began   uint64
-	Latest  uint64
-	Head    uint64
-	Words   [7]uint64
+	_         structs.HostLayout
+	Count     uint32
+	Stride    uint32
+	Next      uint32
+	Made      uint32
+	Ifindex   uint32
+	TcpSum    uint32
+	TagLength uint64
+	Began     uint64
+	Latest    uint64
+	Head      uint64
+	Words     [7]uint64
 }
 
 // Names of all BPF objects in the ELF.

@@ -92,7 +92,7 @@ func (w *wire) send(device string, f framesFlows, frames int, wanted framesArriv
 		must.NoError(w.t, w.objects.Flows.Put(uint32(0), f))
 		before, offCPUBefore := w.arrivals(wanted)
 		_, err := w.objects.MakeFrame.Run(&ebpf.RunOptions{
-			Data: make([]byte, 60), Repeat: uint32(frames), Flags: liveFrames, BatchSize: batch,
+			Data: make([]byte, 60+f.TagLength), Repeat: uint32(frames), Flags: liveFrames, BatchSize: batch,
 		})
 		must.NoError(w.t, err)
 		must.NoError(w.t, w.objects.Flows.Lookup(uint32(0), &f)) // a run that a signal broke off was begun anew

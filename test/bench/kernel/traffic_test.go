@@ -36,7 +36,7 @@ func (b *bench) measure(c trafficCase, note func(string, ...any)) (generator rou
 		for range volleys {
 			straight = append(straight, b.send(alone, flows, frames, dr.arrives).each())
 
-			for _, i := range []int{byXDP, byTC, ipvs} { // the quickest right after the generator
+			for _, i := range []int{byXDP, byVLANs, byTC, ipvs} { // the quickest right after the generator
 				v := b.volley(c, b.directors[i], flows, frames)
 				if v.lost() > tolerable {
 					note("%s, %s, round %d: %s", c.name, b.directors[i].name, round+1, v.losses)
@@ -62,7 +62,7 @@ func (b *bench) measure(c trafficCase, note func(string, ...any)) (generator rou
 func (b *bench) volley(c trafficCase, d *director, flows framesFlows, frames int) volley {
 	b.t.Helper()
 
-	v := b.send(d.name, flows, frames, c.mode.arrives)
+	v := b.send(d.name, d.receives(flows), frames, c.mode.arrives)
 	if v.arrived < v.made {
 		v.losses = fmt.Sprintf("%d of %d frames were lost: %s; %d arrived on another CPU",
 			v.made-v.arrived, v.made, d.locateLosses(), v.offCPU)
@@ -93,7 +93,7 @@ func (b *bench) forget(c trafficCase) {
 	acks := flowsTo(frontMAC, c.mode.vip, c.flows, flagACK)
 	for _, d := range b.directors {
 		d.admin(nil, "--set", "1", "120", "300")
-		b.send(d.name, acks, c.flows, c.mode.arrives)
+		b.send(d.name, d.receives(acks), c.flows, c.mode.arrives)
 	}
 
 	for _, d := range b.directors {
@@ -102,7 +102,7 @@ func (b *bench) forget(c trafficCase) {
 			case tries == 100:
 				b.t.Fatalf("%s, %s: %d connections do not end", c.name, d.name, connections(b.t, d))
 			case tries%25 == 0: // a frame was lost
-				b.send(d.name, acks, c.flows, c.mode.arrives)
+				b.send(d.name, d.receives(acks), c.flows, c.mode.arrives)
 			}
 
 			time.Sleep(200 * time.Millisecond)

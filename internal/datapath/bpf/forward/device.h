@@ -62,11 +62,17 @@ static __always_inline __u32 interface_of_port(__u32 ifindex)
 	return interface ? *interface : 0;
 }
 
+/* takes_tx reports whether XDP_TX works on a device with these flags. */
+static __always_inline bool takes_tx(__u32 flags)
+{
+	return (flags & (DEVICE_TX | DEVICE_TX_PAUSED)) == DEVICE_TX;
+}
+
 /* sends_back reports whether XDP_TX sends the frame by a device with these flags. For a bond, the kernel then picks
  * the port, and redirects the frame if it came by another. */
 static __always_inline bool sends_back(struct context *ctx, const struct device *d, __u32 flags)
 {
-	if ((flags & (DEVICE_TX | DEVICE_TX_PAUSED)) != DEVICE_TX)
+	if (!takes_tx(flags))
 		return false;
 	if (d->ifindex == ingress_ifindex_of(ctx))
 		return true;

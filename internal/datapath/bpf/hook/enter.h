@@ -4,6 +4,7 @@
 
 #include "forward/device.h"
 #include "forward/hand_over.h"
+#include "maps/vlan.h"
 #include "packet/parse.h"
 #include "hook/receipt.h"
 
@@ -84,7 +85,7 @@ static __always_inline int check_buffers(struct context *ctx, enum parsed parsed
 
 /* interface_of maps a bond's port to the bond, which is what rules and routes name. Other devices map to themselves.
  * It also copies the bond's MAC to the port's row, which the short path reads. */
-__noinline __u32 interface_of(__u32 device)
+static __always_inline __u32 interface_of(__u32 device)
 {
 	__u32 interface = interface_of_port(device);
 	__u64 *bond_mac, *port_mac;
@@ -100,9 +101,17 @@ __noinline __u32 interface_of(__u32 device)
 	return interface;
 }
 
+/* interface_of_frame returns the frame's VLAN, or else the interface of its port. */
+__noinline __u32 interface_of_frame(struct context *ctx)
+{
+	return removed_vlan(control()) ?: interface_of(ingress_ifindex_of(ctx));
+}
+
 static __always_inline __u32 arrival_interface(struct context *ctx, const struct control *k)
 {
-	return k && READ(k->uses) & USES_BONDS ? interface_of(ingress_ifindex_of(ctx)) : ingress_ifindex_of(ctx);
+	if (!k || likely(!(READ(k->uses) & (USES_BONDS | USES_TRUNKS))))
+		return ingress_ifindex_of(ctx);
+	return interface_of_frame(ctx);
 }
 
 static __always_inline int enter(struct context *ctx, struct packet *p)

@@ -14,6 +14,9 @@
 #define LOOPBACK_IFINDEX 1
 #define LINEAR_HEADERS 128 /* bytes of a frame: enough for an ICMPv6 error with the ports that it quotes */
 
+#define VLAN_ID_BITS 12
+#define VLAN_ID ((1 << VLAN_ID_BITS) - 1) /* of a tag's control information */
+
 /* Of linux/pkt_cls.h. */
 #define TC_ACT_UNSPEC (-1) /* on to the next program, and then to the host */
 #define TC_ACT_SHOT 2

@@ -9,7 +9,6 @@
 
 #define PACKET_HOST 0 /* of linux/if_packet.h */
 #define PACKET_OTHERHOST 3
-#define VLAN_ID 0xfff
 
 /* verdict_of translates a step's verdict for the kernel. */
 static __always_inline int verdict_of(int verdict)

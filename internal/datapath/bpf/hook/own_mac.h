@@ -8,6 +8,7 @@
 #pragma once
 
 #include "forward/hop.h"
+#include "maps/vlan.h"
 
 /* Set while this host is MASTER of a virtual router that has a MAC of its own on the interface (use_vmac). */
 #define INGRESS_VIRTUAL (1ULL << 48)
@@ -57,6 +58,13 @@ static __always_inline bool is_own_mac(struct context *ctx, __u32 ifindex, __u64
 		return !is_for_other_host(ctx) || is_virtual_mac(to);
 	own = READ(*row);
 	return likely(own == to) || !own || (own & INGRESS_VIRTUAL && ((own & MAC_BITS) == to || is_virtual_mac(to)));
+}
+
+/* has_own_mac is is_own_mac for the short path, which goes by the frame's port. A trunk sends it only the frames that have
+ * their VLAN's MAC. */
+static __always_inline bool has_own_mac(struct context *ctx, __u64 to, const struct control *k)
+{
+	return likely(is_own_mac(ctx, ingress_ifindex_of(ctx), to)) || removed_vlan(k);
 }
 
 #ifdef HOOK_TC

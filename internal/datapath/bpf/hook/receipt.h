@@ -5,10 +5,12 @@
  *
  * A receipt stands for a flow, because GRO merges frames between XDP and TC. If another flow overwrites it meanwhile,
  * the frame takes the path twice. A frame must not use the receipt of another that the rules treat differently. So the
- * flow includes the MAC, a malformed frame gets no receipt, and TC takes every frame whose ports are not in their place. */
+ * flow includes the MAC and the VLAN, a malformed frame gets no receipt, and TC takes every frame whose ports are not in
+ * their place. */
 #pragma once
 
 #include "maps/card.h"
+#include "maps/vlan.h"
 #include "packet/chain.h"
 #include "table/entry.h"
 #include "forward/hop.h"
@@ -50,17 +52,23 @@ static __always_inline __u64 hash_flow(__u64 addresses, __u8 protocol, __u64 por
 	return mix(addresses, (is_transport(protocol) ? ports << 8 : 0) | protocol) | 1;
 }
 
-static __always_inline __u64 hash_flow4(const struct flow4 *f, __u64 mac)
+/* link_of combines a frame's destination MAC with the interface index of its VLAN, which is 0 unless XDP reads its tags. */
+static __always_inline __u64 link_of(__u64 mac, __u32 vlan)
 {
-	__u64 frame = mix(hash_seed, mac << 8 | f->ip.ihl);
+	return mac ^ (mix(0, vlan) & MAC_BITS);
+}
+
+static __always_inline __u64 hash_flow4(const struct flow4 *f, __u64 link)
+{
+	__u64 frame = mix(hash_seed, link << 8 | f->ip.ihl);
 
 	return hash_flow(mix(frame, (__u64)f->ip.saddr << 32 | f->ip.daddr), f->ip.protocol, f->ports);
 }
 
-static __always_inline __u64 hash_flow6(const struct flow6 *f, __u64 mac)
+static __always_inline __u64 hash_flow6(const struct flow6 *f, __u64 link)
 {
 	const __u64 *half = (const __u64 *)&f->ip.saddr; /* the destination follows */
-	__u64 source = mix(mix(mix(hash_seed, mac), half[0]), half[1]);
+	__u64 source = mix(mix(mix(hash_seed, link), half[0]), half[1]);
 
 	return hash_flow(mix(mix(source, half[2]), half[3]), f->ip.nexthdr, f->ports);
 }
@@ -78,7 +86,7 @@ static __always_inline struct receipt *receipt_at(__u64 hash)
 
 /* flow_of returns the hash of a frame's flow, 0 if the path would only pass the frame on, or NEEDS_PATH if no receipt
  * can stand for it. A fragment may have one, because XDP passes none of a VIP. */
-static __always_inline __u64 flow_of(struct context *ctx, __u64 mac)
+static __always_inline __u64 flow_of(struct context *ctx, __u64 link)
 {
 	union {
 		struct flow4 v4;
@@ -91,7 +99,7 @@ static __always_inline __u64 flow_of(struct context *ctx, __u64 mac)
 	if (has_flow4(ctx->protocol)) {
 		if (read_frame(ctx, ETH_HLEN, &f.v4, sizeof(f.v4)))
 			return 0;
-		return f.v4.ip.ihl * 4 > sizeof(f.v4.ip) ? NEEDS_PATH : hash_flow4(&f.v4, mac);
+		return f.v4.ip.ihl * 4 > sizeof(f.v4.ip) ? NEEDS_PATH : hash_flow4(&f.v4, link);
 	}
 
 	if (ctx->protocol != bpf_htons(ETH_P_IPV6) || read_frame(ctx, ETH_HLEN, &f.v6, sizeof(f.v6)))
@@ -99,14 +107,15 @@ static __always_inline __u64 flow_of(struct context *ctx, __u64 mac)
 	if (is_extension(f.v6.ip.nexthdr) && f.v6.ip.nexthdr != IPPROTO_FRAGMENT)
 		return NEEDS_PATH;
 
-	return hash_flow6(&f.v6, mac);
+	return hash_flow6(&f.v6, link);
 }
 
 /* lacks_receipt reports whether a frame has yet to take the path. It blames the driver unless XDP has just written the
  * receipt's row: then the receipt may have been overwritten, or XDP has left the frame to TC. */
 __noinline int lacks_receipt(struct context *ctx, __u64 mac)
 {
-	__u64 hash = flow_of(ctx, mac);
+	__u32 in = ingress_ifindex_of(ctx);
+	__u64 hash = flow_of(ctx, link_of(mac, vlan_exit(in).word ? in : 0));
 	struct receipt *r = receipt_at(hash);
 	__u32 now = now_ms();
 	struct card *card;
@@ -118,7 +127,7 @@ __noinline int lacks_receipt(struct context *ctx, __u64 mac)
 	if (is_within(RECEIPT_TIME, READ(r->issued), now))
 		return READ(r->flow) != (__u32)hash;
 
-	card = card_of(ingress_ifindex_of(ctx));
+	card = card_of(in);
 	if (card && READ(card->missed) != now)
 		WRITE(card->missed, now);
 
@@ -133,28 +142,30 @@ static __always_inline int issue_receipt(struct context *ctx, bool parsed)
 #else
 
 /* flow_of is as at TC, but also returns 0 if the first buffer does not show the flow. */
-static __always_inline __u64 flow_of(struct context *ctx)
+static __always_inline __u64 flow_of(struct context *ctx, __u32 vlan)
 {
 	void *data = (void *)(long)ctx->data;
 	void *end = (void *)(long)ctx->data_end;
 	struct flow4 *v4 = data + ETH_HLEN;
 	struct flow6 *v6 = data + ETH_HLEN;
 	__be16 type;
+	__u64 link;
 
 	if ((void *)(v4 + 1) > end)
 		return 0;
 
+	link = link_of(mac_word(data), vlan);
 	type = *(pair16 *)(data + 2 * ETH_ALEN);
 	if (has_flow4(type))
-		return hash_flow4(v4, mac_word(data));
+		return hash_flow4(v4, link);
 
-	return type == bpf_htons(ETH_P_IPV6) && (void *)(v6 + 1) <= end ? hash_flow6(v6, mac_word(data)) : 0;
+	return type == bpf_htons(ETH_P_IPV6) && (void *)(v6 + 1) <= end ? hash_flow6(v6, link) : 0;
 }
 
 /* issue_receipt records a frame that XDP passes, as it is then. If it is not parsed, TC takes it. */
 __noinline int issue_receipt(struct context *ctx, bool parsed)
 {
-	__u64 hash = flow_of(ctx);
+	__u64 hash = flow_of(ctx, removed_vlan(control()));
 	struct receipt *r = receipt_at(hash);
 	__u32 flow = parsed ? hash : 0;
 	__u32 now = now_ms();

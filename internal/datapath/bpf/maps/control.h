@@ -14,6 +14,7 @@
 #define USES_LEASES 0x80      /* there is a VIP of a virtual router */
 #define USES_HOST_MARKS 0x40 /* there is a firewall-mark service, so marks on local packets matter */
 #define USES_BONDS 0x100     /* XDP runs on ports: of a bond, or of Hyper-V's card */
+#define USES_TRUNKS 0x200    /* vlan_entrances has VLANs */
 #define USES_ASKERS 0x8000   /* programs: a local client has asked another machine; its next packet repairs a lost bit */
 /* Older versions use the upper 16 bits. */
 

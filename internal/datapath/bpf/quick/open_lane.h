@@ -83,7 +83,7 @@ __noinline int open_lane(struct context *ctx, struct lane *l, __u64 state, __u8 
 		return 0;
 
 	device = device_at(HOP_DEVICE(hop));
-	if (!device || !READ(device->ifindex) || !is_own_mac(ctx, ingress_ifindex_of(ctx), mac_word(frame)))
+	if (!device || !READ(device->ifindex) || !has_own_mac(ctx, mac_word(frame), k))
 		return 0;
 
 	l->key = lane_key(state, protocol, slot);

@@ -68,7 +68,8 @@ static __always_inline __u32 admitting_rule(struct context *ctx, __u32 index, __
 	__u32 row = index % (1 << ADMISSION_BITS), rule;
 	__u64 *cached = bpf_map_lookup_elem(&admissions, &row);
 	__u64 rules = mix(hash_seed, (__u64)(READ(k->changes) + READ(k->second)) << 32 | READ(k->access));
-	__u64 flow = (state & STATE_GENERATION_BITS) ^ (__u64)ingress_ifindex_of(ctx) << (28 - ADMISSION_BITS) ^ index >> ADMISSION_BITS;
+	__u64 in = removed_vlan(k) ?: ingress_ifindex_of(ctx);
+	__u64 flow = (state & STATE_GENERATION_BITS) ^ in << (28 - ADMISSION_BITS) ^ index >> ADMISSION_BITS;
 	__u64 hash = (rules ^ flow) * 0x9e3779b97f4a7c15ull & ~rule_mask, word;
 
 	if (!cached)

@@ -38,7 +38,7 @@ static __always_inline bool is_open(struct context *ctx, struct plain f, const s
 				    const struct control *k)
 {
 	return likely(l->key == key) && likely(l->stamp == lane_stamp(k)) &&
-	       (likely(l->arrival == lane_arrival(ctx, f.data)) || (l->out && is_own_mac(ctx, ingress_ifindex_of(ctx), mac_word(f.data))));
+	       (likely(l->arrival == lane_arrival(ctx, f.data)) || (l->out && has_own_mac(ctx, mac_word(f.data), k)));
 }
 
 /* count_without_lane counts for a server whose slot is too high for a lane of its own, and for FULLNAT. */
@@ -235,8 +235,7 @@ static __always_inline struct device *client_device(struct context *ctx, struct 
 {
 	struct device *device;
 
-	if (!is_own_mac(ctx, ingress_ifindex_of(ctx), *(__u64 *)f.data & MAC_BITS) || !is_fresh(c, hop, READ(k->now)) ||
-	    is_question(hop))
+	if (!has_own_mac(ctx, *(__u64 *)f.data & MAC_BITS, k) || !is_fresh(c, hop, READ(k->now)) || is_question(hop))
 		return NULL;
 	device = device_at(HOP_DEVICE(hop));
 	return device && fits(ctx, f, READ(device->mtu)) ? device : NULL;

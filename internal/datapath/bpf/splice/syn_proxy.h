@@ -5,6 +5,7 @@
 
 #include "splice/cookie.h"
 #include "conn/existing.h"
+#include "maps/vlan.h"
 #include "schedule/schedule.h"
 #include "admit/service.h"
 #include "splice/syn_acks.h"
@@ -79,7 +80,7 @@ static __always_inline __u32 our_mss(struct context *ctx, const struct packet *p
 {
 	__u32 mss = servers ?: USUAL_MTU - headers_of(p->family), mtu = 0;
 
-	bpf_check_mtu(ctx, 0, &mtu, 0, 0);
+	bpf_check_mtu(ctx, removed_vlan(control()), &mtu, 0, 0); /* 0 is the device that runs the program */
 	mtu -= headers_of(p->family);
 	mss = mss < mtu ? mss : mtu;
 	return mss < clients ? mss : clients;

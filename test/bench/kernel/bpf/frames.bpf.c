@@ -11,8 +11,9 @@
 char _license[] SEC("license") = "Dual BSD/GPL";
 
 /* Frames are written in words of 8 bytes, from byte 2 on: so the addresses, the ports and the TCP checksum each
- * begin one. */
+ * begin one. A VLAN tag moves them all. */
 #define FIRST 2
+#define VLAN_HLEN 4
 #define WORDS 7
 #define PORT_WORD 4
 #define CHECK_WORD 6
@@ -26,6 +27,7 @@ struct flows {
 	__u32 made;
 	__u32 ifindex;         /* where frames go out */
 	__u32 tcp_sum;         /* of the pseudo header and the TCP header, without the source port */
+	__u64 tag_length;      /* 0 or VLAN_HLEN */
 	__u64 began;           /* ns: the first batch */
 	__u64 latest;          /* ns: the latest batch */
 	__u64 head;            /* bytes 0 to 7 of each frame */
@@ -72,10 +74,13 @@ int make_frame(struct xdp_md *ctx)
 	void *data = (void *)(long)ctx->data;
 	__u32 zero = 0;
 	struct flows *f = bpf_map_lookup_elem(&flows, &zero);
-	volatile __u64 *word = data + FIRST;
+	volatile __u64 *word;
 	__u64 port, check;
 
-	if (!f || (void *)(word + WORDS) > (void *)(long)ctx->data_end)
+	if (!f)
+		return XDP_ABORTED;
+	word = data + FIRST + (f->tag_length & VLAN_HLEN);
+	if (data + sizeof(f->head) > (void *)(long)ctx->data_end || (void *)(word + WORDS) > (void *)(long)ctx->data_end)
 		return XDP_ABORTED;
 	port = bpf_htons(FIRST_PORT + f->next);
 	check = fold(f->tcp_sum + port);
@@ -98,10 +103,14 @@ int make_frame(struct xdp_md *ctx)
 static __always_inline enum arrival arrival_of(struct xdp_md *ctx)
 {
 	void *data = (void *)(long)ctx->data, *end = (void *)(long)ctx->data_end;
-	struct ethhdr *eth = data;
-	struct iphdr *ip = (void *)(eth + 1);
+	__be16 *type = data + 2 * ETH_ALEN;
+	struct iphdr *ip;
 
-	if ((void *)(ip + 1) > end || eth->h_proto != bpf_htons(ETH_P_IP))
+	if ((void *)(type + 1) <= end && *type == bpf_htons(ETH_P_8021Q))
+		type = (void *)type + VLAN_HLEN;
+	ip = (void *)(type + 1);
+
+	if ((void *)(ip + 1) > end || *type != bpf_htons(ETH_P_IP))
 		return ARRIVED_OTHER;
 	if (ip->protocol == IPPROTO_IPIP)
 		return ARRIVED_TUNNELLED;
