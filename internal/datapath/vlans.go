@@ -16,7 +16,7 @@ const (
 	vlanPriorityShift = 13
 )
 
-// vlanMaps has the contents of the maps that tell a trunk's XDP program about its VLANs: see bpf/maps/vlan.h.
+// vlanMaps has the contents of the maps in which a trunk's XDP program finds its VLANs: see bpf/maps/vlan.h.
 type vlanMaps struct {
 	entrances map[uint32]uint32 // interface indexes, by entranceKey
 	exits     map[uint32]uint64 // by interface index
@@ -96,7 +96,7 @@ func (v vlanMaps) equal(other vlanMaps) bool {
 	return maps.Equal(v.entrances, other.entrances) && maps.Equal(v.exits, other.exits)
 }
 
-// describeVLANs tells the trunks' XDP program about their VLANs. Call it while each VLAN that enters or leaves the maps has
+// describeVLANs writes the trunks' VLANs to the BPF maps. Call it while each VLAN that enters or leaves the maps has
 // the TC program that takes frames from XDP.
 func describeVLANs(m *directorMaps, devices *pins.Devices, hooks attach.Hooks) error {
 	actual, desired, err := compareVLANs(m, devices, hooks)

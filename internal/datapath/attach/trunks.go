@@ -71,7 +71,7 @@ func (h Hooks) trunkToAdd(index int, devices *pins.Devices) int {
 	return vlan.Trunk
 }
 
-// followTrunks gives each VLAN the hook that its trunk allows.
+// followTrunks sets the hook of each VLAN: XDP if its trunk reads tags, and otherwise TC.
 func (h Hooks) followTrunks(devices *pins.Devices) {
 	for index, why := range h {
 		switch {
