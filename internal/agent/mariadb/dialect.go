@@ -16,6 +16,8 @@ import (
 // same for both. The methods of mySQL are in the files mysql_*.go; those of mariaDB are beside their callers.
 type dialect interface {
 	readFacts(ctx context.Context, s *session.Session) (topology.Facts, error)
+	// positionColumns returns the columns binlog and slave for a SELECT. Together they are the position of the data.
+	positionColumns() string
 	// override runs job, whose statements may write although s is read-only.
 	override(ctx context.Context, s *server, job func() error) error
 	// confirmsAtShutdown reports whether a clean shutdown tells clients that their waiting commits have succeeded.

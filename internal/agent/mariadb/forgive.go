@@ -140,9 +140,12 @@ func (w *upkeepWatch) update(ctx context.Context, s *server) {
 			short, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 			defer cancel()
 
+			// The facts in s must stay as old as the primary's: see calmWatch.
+			now := *s
+
 			r, err := s.One(short, s.Spell("SHOW MASTER STATUS"))
-			if err == nil && s.refresh(ctx) == nil && !s.Errant() {
-				*w = upkeepWatch{mark: logMark{r["File"], r.Uint("Position"), s.History}}
+			if err == nil && now.refresh(ctx) == nil && !now.Errant() {
+				*w = upkeepWatch{mark: logMark{r["File"], r.Uint("Position"), now.History}}
 			}
 		})
 

@@ -19,6 +19,7 @@ func (m *mock) query(text string) (rows []sqlconn.Row) {
 			"Last_IO_Errno", s.IOErrno, "Last_SQL_Error", s.SQLError, "Replicate_Do_DB", s.Filter,
 			"Read_Master_Log_Pos", s.Received.LastSeq(0), "Exec_Master_Log_Pos", m.SlavePos.LastSeq(0))
 	case has("@@gtid_binlog_state"):
+		m.inspections++
 		return result("id", m.ID, "writable", when(m.Writable, "1"), "semi", when(m.SemiSync, "1"), "witness", when(m.Witness, "1"),
 			"binlog", m.Applied, "slave", m.SlavePos, "state", m.History, "cloning", when(m.Cloning, "1"))
 	case has("SHOW GLOBAL STATUS"):
@@ -28,6 +29,10 @@ func (m *mock) query(text string) (rows []sqlconn.Row) {
 		})
 	case has("SHOW GLOBAL VARIABLES"):
 		return pairs("Variable_name", "Value", m.variables)
+	case has("SELECT epoch, alone, ms"):
+		m.pings++
+		return result("epoch", r.Epoch, "alone", r.Alone, "ms", r.Heartbeat.Milliseconds(), "writable", when(m.Writable, "1"),
+			"binlog", m.Applied, "slave", m.SlavePos)
 	case has("FROM drover.state"):
 		return result("epoch", r.Epoch, "name", r.Name, "server_id", r.ServerID, "alone", r.Alone, "fork", r.Fork, "ms", r.Heartbeat.Milliseconds())
 	case has("FROM drover.notes"):

@@ -36,7 +36,8 @@ type mock struct {
 	expired          bool // its old binary logs are purged
 	marked, loaded   bool // it has the note stranded; it has loaded a dump
 
-	hiddenPositions int // how many more snapshots have no position
+	inspections, pings int // that it has answered
+	hiddenPositions    int // how many more snapshots have no position
 }
 
 func (m *mock) replicas() []*mock {

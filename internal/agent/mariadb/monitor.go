@@ -3,6 +3,7 @@ package mariadb
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
@@ -17,10 +18,12 @@ const (
 
 // A monitor reads the state of one server again and again, so that a server that hangs does not delay a decision.
 type monitor struct {
-	wake chan struct{} // requests a sample at once
+	wake chan struct{} // requests a whole sample at once
+	calm atomic.Bool   // the pilot allows pings in place of whole samples
 
 	mu           sync.Mutex // guards the fields below
 	last         topology.State
+	pinged       bool      // most facts in last are older than its heartbeat
 	pendingSince time.Time // when the unanswered request was sent; zero if there is none
 }
 
@@ -33,20 +36,29 @@ func (m *monitor) run(ctx context.Context, c *Cluster, changed func()) {
 	s := newServer(m.last.Member)
 	defer s.markDown(errNotConnected)
 
+	isLocal := s.Member == c.self.Member
+	requested := true
+
 	for ctx.Err() == nil {
 		m.setPending(time.Now())
-		c.probe(ctx, s)
-		m.publish(s.State)
+
+		mayPing := !isLocal && !requested && m.calm.Load() && time.Since(s.readAt) < inspectEvery
+		pinged := mayPing && s.ping(ctx)
+		if !pinged {
+			c.probe(ctx, s)
+		}
+
+		m.publish(s.State, pinged)
 		changed()
 
-		ping := s.Err == nil && s.Member == c.self.Member
-		m.waitForNextSample(ctx, s, ping)
+		requested = m.waitForNextSample(ctx, s, isLocal && s.Err == nil)
 	}
 }
 
-// waitForNextSample waits until the next sample is due. With ping, it returns as soon as the server's session fails.
-func (m *monitor) waitForNextSample(ctx context.Context, s *server, ping bool) {
-	due := time.After(sampleEvery)
+// waitForNextSample waits until the next sample is due, and reports whether the pilot has requested it. With ping, it
+// returns as soon as the server's session fails.
+func (m *monitor) waitForNextSample(ctx context.Context, s *server, ping bool) (requested bool) {
+	due := sleep.Tick(sampleEvery)
 
 	for {
 		var pingDue <-chan time.Time
@@ -56,17 +68,17 @@ func (m *monitor) waitForNextSample(ctx context.Context, s *server, ping bool) {
 
 		select {
 		case <-due:
-			return
+			return false
 		case <-m.wake:
-			return
+			return true
 		case <-ctx.Done():
-			return
+			return false
 		case <-pingDue:
 		}
 
 		m.setPending(time.Now())
 		if err := s.Ping(ctx); err != nil {
-			return
+			return false
 		}
 		m.setPending(time.Time{})
 	}
@@ -80,25 +92,28 @@ func (m *monitor) setPending(since time.Time) {
 }
 
 // publish stores the answer to the pending request.
-func (m *monitor) publish(state topology.State) {
+func (m *monitor) publish(state topology.State, pinged bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	m.last = state
+	m.pinged = pinged
 	m.pendingSince = time.Time{}
 }
 
-// sample returns the server's last known state, without a session.
-func (m *monitor) sample() *server {
+// sample returns the server's last known state, without a session. It also reports whether only a ping has
+// confirmed that state.
+func (m *monitor) sample() (s *server, pinged bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 
 	overdue := !m.pendingSince.IsZero() && time.Since(m.pendingSince) > silentAfter
 	if overdue {
 		m.last = topology.State{Member: m.last.Member, Err: context.DeadlineExceeded}
+		m.pinged = false
 	}
 
-	return &server{State: m.last}
+	return &server{State: m.last}, m.pinged
 }
 
 // signal signals a channel with a buffer of one, without blocking.

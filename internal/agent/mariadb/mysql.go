@@ -76,6 +76,8 @@ func (mySQL) readFacts(ctx context.Context, s *session.Session) (f topology.Fact
 	return f, err
 }
 
+func (mySQL) positionColumns() string { return "@@global.gtid_executed binlog, '' slave" }
+
 var ownerPattern = lazy.Compile(`#\d+`)
 
 // setPosition sets the GTIDs in f from gtid_executed and gtid_owned.

@@ -147,6 +147,7 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 
 	logs := logKeeper{name: c.self.Name, file: config.SettingsFile, emit: p.host.Emit}
 
+	var calm calmWatch
 	var beat time.Duration
 	var beatAt time.Time
 	for ok := true; ok && p.config.Load() == config; ok = sleep.For(ctx, watchEvery) == nil {
@@ -154,14 +155,12 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 			return
 		}
 
-		c.probeAll(ctx)
+		calm.poll(ctx, c)
 		if now := c.servers.latest().Heartbeat; now != beat {
 			beat = now
 			beatAt = time.Now()
 		}
 
-		c.inspect(ctx)
-		c.tryLogins(ctx)
 		status := c.describe(time.Since(beatAt) < topology.HeartbeatLimit)
 		c.borrowQuorum(auto.session.Load())
 		c.explainFailover(ctx, &status, *auto.failure.Load(), func(*quorum) store.State { return *auto.state.Load() })
@@ -184,6 +183,7 @@ func (p *part) watch(ctx context.Context, c *Cluster, config *Config) {
 				problem(name, "NO_VIP", "check the vip lines of drover.conf", "can't hold a VIP: %v", err)...)
 		}
 
+		calm.note(c, &status)
 		if ctx.Err() == nil {
 			c.reword(&status)
 			p.publish(status)

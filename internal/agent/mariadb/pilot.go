@@ -19,6 +19,8 @@ import (
 
 const (
 	decideEvery = 250 * time.Millisecond
+	// missedBeats is how long the heartbeat may seem to stand still in a calm cluster. Beats and samples drift.
+	missedBeats = 3 * beatEvery
 	// autoLockWait outlasts most repairs. A command's lock makes the agent decide again later.
 	autoLockWait = 500 * time.Millisecond
 )
@@ -144,6 +146,16 @@ func (p *pilot) resample() {
 	}
 }
 
+// setCalm allows the monitors to ping their servers. When the calm ends, they read their servers at once.
+func (p *pilot) setCalm(calm bool) {
+	for _, m := range p.monitors {
+		wasCalm := m.calm.Swap(calm)
+		if wasCalm && !calm {
+			signal(m.wake)
+		}
+	}
+}
+
 // open returns a Cluster of its own for one action.
 func (p *pilot) open() (*Cluster, error) {
 	c, err := newCluster(p.config, nil)
@@ -161,8 +173,11 @@ func (p *pilot) open() (*Cluster, error) {
 // step takes or frees the lease, and runs the action that is due. self is the index of the local server.
 func (p *pilot) step(ctx context.Context, self int) {
 	var samples servers
+	anyPinged := false
 	for _, m := range p.monitors {
-		samples = append(samples, m.sample())
+		s, pinged := m.sample()
+		samples = append(samples, s)
+		anyPinged = anyPinged || pinged
 	}
 
 	// A server without a first sample would look dead.
@@ -180,12 +195,19 @@ func (p *pilot) step(ctx context.Context, self int) {
 	p.reconcileLease(ctx, v, keys)
 
 	action, _ := v.Decide()
+	p.setCalm(action == decide.Nothing && v.Servers.Healthy() && v.SinceCommit < missedBeats)
+
 	if action == decide.Nothing {
 		// The status shows the last failure until writes work again.
 		writesWork := v.Servers.Writer() != nil && v.SinceCommit < decide.AloneAfter
 		if writesWork {
 			p.failure.Store(new(string))
 		}
+		return
+	}
+
+	// An action needs whole samples. setCalm has requested them, and each causes another step.
+	if anyPinged {
 		return
 	}
 

@@ -55,6 +55,12 @@ func TestPilotOfAReplica(t *testing.T) {
 		},
 	})
 
+	// The fault comes while the pilot only pings the others.
+	play(t, steer(15*time.Second), []scenario{
+		{"db2 of 2", "automatic, db1 dies after 10s", "[FAILOVER] lease db2 counted", "db1 down, " + db2Alone + ", new epoch round 1 alone"},
+		{"db1 of 2", "automatic, db2 dies after 10s", "[ALONE] lease db1", db1Alone + ", db2 down, round 1 alone"},
+	})
+
 	play(t, steer(2500*time.Millisecond), []scenario{
 		{"db2 of 2", "automatic, db1 is silent", "[FAILOVER] lease db2 counted", db2Alone + ", new epoch round 1 alone"},
 	})

@@ -145,27 +145,33 @@ func (c *Cluster) replicaProblems(s *server, line *ServerStatus, rejoin string) 
 // unsafeSettings returns a Problem for each server on which one of the safety settings has changed since init.
 func (c *Cluster) unsafeSettings(ctx context.Context) (list []Problem) {
 	for _, s := range c.servers.usable() {
-		safety := s.dialect.safety()
-		names := make([]string, len(safety))
-		for i, setting := range safety {
-			names[i] = setting.name
-		}
+		list = append(list, s.unsafeSettings(ctx)...)
+	}
+	return list
+}
 
-		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
-		now, err := s.Variables(ctx, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('"+strings.Join(names, "', '")+"')")
-		persisted, _ := s.dialect.overridden(ctx, s) // the next status asks again
+func (s *server) unsafeSettings(ctx context.Context) (list []Problem) {
+	safety := s.dialect.safety()
+	names := make([]string, len(safety))
+	for i, setting := range safety {
+		names[i] = setting.name
+	}
 
-		cancel()
-		for _, name := range persisted {
-			list = append(list, problem(s.Name, "UNSAFE", "there, run: RESET PERSIST "+name,
-				"has SET PERSIST %s, which overrides its role at the next start", name)...)
-		}
+	ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
+	defer cancel()
 
-		if wrong := changes(now, safety); err == nil && len(wrong) > 0 {
-			w := wrong[0]
-			list = append(list, problem(s.Name, "UNSAFE", fmt.Sprintf("set it back to %s", w.To),
-				"has %s=%s, which can lose commits", w.Name, w.From)...)
-		}
+	now, err := s.Variables(ctx, "SHOW GLOBAL VARIABLES WHERE variable_name IN ('"+strings.Join(names, "', '")+"')")
+	persisted, _ := s.dialect.overridden(ctx, s) // the next status asks again
+
+	for _, name := range persisted {
+		list = append(list, problem(s.Name, "UNSAFE", "there, run: RESET PERSIST "+name,
+			"has SET PERSIST %s, which overrides its role at the next start", name)...)
+	}
+
+	if wrong := changes(now, safety); err == nil && len(wrong) > 0 {
+		w := wrong[0]
+		list = append(list, problem(s.Name, "UNSAFE", fmt.Sprintf("set it back to %s", w.To),
+			"has %s=%s, which can lose commits", w.Name, w.From)...)
 	}
 
 	return list

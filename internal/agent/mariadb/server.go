@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/drover-lvs/drover/internal/agent/mariadb/session"
 	"github.com/drover-lvs/drover/internal/agent/mariadb/topology"
@@ -19,7 +20,10 @@ type server struct {
 	*session.Session
 	dialect dialect
 
-	polls struct{ facts, primary, mark, events []sqlconn.Query } // the last queries of each poll; see Session.Batch
+	readAt time.Time // of the facts
+	pinged gtid.List // the position at the last ping, if that is newer than the facts
+
+	polls struct{ facts, primary, mark, events, own []sqlconn.Query } // the last queries of each poll; see Session.Batch
 }
 
 // newServer returns a server that is not connected yet.
@@ -34,6 +38,9 @@ func (s *server) verifies(other *server) bool { return s.VerifiableTLS && other.
 
 // refresh rereads s.Facts. If that fails, it sets s.Err, and the server counts as down until it is reconnected.
 func (s *server) refresh(ctx context.Context) error {
+	s.readAt = time.Now()
+	s.pinged = nil
+
 	if s.Err == nil {
 		ctx, cancel := context.WithTimeout(ctx, session.AnswerTimeout)
 		defer cancel()

@@ -85,10 +85,10 @@ func (c *Cluster) describe(beating bool) Status {
 			Writable:    s.Writable,
 			Replicating: s.Source.Running(),
 			SemiSync:    s.SemiSync || s.Witness && s.Acking && s.Source.Connected(),
-			Position:    s.Applied.String(),
+			Position:    s.position().String(),
 		}
 		if line.Role == RoleReplica && p != nil {
-			line.Behind = new(s.Applied.Behind(p.Applied))
+			line.Behind = new(s.position().Behind(p.position()))
 			if beating {
 				line.Lag = new(max(0, p.Record.Heartbeat-s.Record.Heartbeat).Seconds())
 			}

@@ -82,6 +82,18 @@ func (l Servers) Witnesses(primary *State) Servers {
 	})
 }
 
+// Healthy reports whether the primary takes writes, and all other servers acknowledge and apply its commits.
+func (l Servers) Healthy() bool {
+	p := l.Writer()
+	if p == nil || !p.Protected() {
+		return false
+	}
+
+	sound := l.Witnesses(p).Where(func(s *State) bool { return s.Usable() && s.Source.Applying && !s.Broken() })
+	replicas := len(l) - 1
+	return len(sound) == replicas && p.AckerCount >= replicas
+}
+
 // Unlisted returns the addresses that have Drover's replication account (a.Servers) but are not in drover.conf.
 func (l Servers) Unlisted(a Ackers) []string {
 	return slices.DeleteFunc(slices.Clone(a.Servers), func(host string) bool { return l.At(host) != nil })

@@ -53,6 +53,25 @@ type Facts struct {
 	HasTLS        bool
 }
 
+// WithoutProgress returns the facts without the values that ordinary commits change.
+func (f *Facts) WithoutProgress() Facts {
+	steady := *f
+	steady.Waiting = false
+	steady.History = nil
+	steady.Applied = nil
+	steady.SlavePos = nil
+	steady.Purged = nil
+	steady.Record.Heartbeat = 0
+
+	steady.Source.Received = nil
+	steady.Source.RelayFile = ""
+	steady.Source.RelayPos = 0
+	steady.Source.LogFile = ""
+	steady.Source.LogPos = 0
+
+	return steady
+}
+
 // A Source is a replica's link to the server that it reads from, as SHOW SLAVE STATUS describes the link.
 type Source struct {
 	Host      string
