@@ -60,22 +60,10 @@ var droverRows = keyword.Table[Builder]{
 		(*Builder).readAccess),
 	parse.Row("api_group", "GROUP ROLE: the same for the members of a group", (*Builder).readAccess),
 	parse.Row("metrics_compatible", "adds the metrics of node_exporter's ipvs collector and of keepalived-exporter",
-		func(b *Builder, s *syntax.Statement) {
-			if len(s.Values()) > 0 {
-				b.Errorf(s, "expected no value")
-				return
-			}
-			drover(b).MetricsCompatible = true
-		}),
+		turnsOn(func(d *Drover) *bool { return &d.MetricsCompatible })),
 	parse.Row("no_probes",
 		"the director sends no SYN, ARP or NDP probes for its verdict, which then finds fewer mistakes",
-		func(b *Builder, s *syntax.Statement) {
-			if len(s.Values()) > 0 {
-				b.Errorf(s, "expected no value")
-				return
-			}
-			drover(b).NoProbes = true
-		}),
+		turnsOn(func(d *Drover) *bool { return &d.NoProbes })),
 	parse.Row("webhook", "KIND URL [SECRET]: generic, dingtalk, wecom or feishu", (*Builder).readWebhook),
 	parse.Row("alerts", "incidents or events: what mail and all web hooks get. Without it, chat robots get incidents, "+
 		"generic web hooks events, and mail both keepalived's mails and incidents",
@@ -103,13 +91,18 @@ var droverRows = keyword.Table[Builder]{
 			drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)
 		}),
 	parse.Row("vlan_xdp", "the data path uses XDP on cards with VLANs, and stops them from stripping tags",
-		func(b *Builder, s *syntax.Statement) {
-			if len(s.Values()) > 0 {
-				b.Errorf(s, "expected no value")
-				return
-			}
-			drover(b).VLANXDP = true
-		}),
+		turnsOn(func(d *Drover) *bool { return &d.VLANXDP })),
+}
+
+// turnsOn returns the reader of a keyword that takes no value, and sets a field.
+func turnsOn(field func(*Drover) *bool) func(*Builder, *syntax.Statement) {
+	return func(b *Builder, s *syntax.Statement) {
+		if len(s.Values()) > 0 {
+			b.Errorf(s, "expected no value")
+			return
+		}
+		*field(drover(b)) = true
+	}
 }
 
 var webhookKinds = []string{"generic", "dingtalk", "wecom", "feishu"}

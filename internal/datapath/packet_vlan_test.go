@@ -8,9 +8,12 @@ import (
 	"testing"
 
 	"github.com/cilium/ebpf"
+	"github.com/gopacket/gopacket/layers"
+	"github.com/vishvananda/netlink"
 
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs"
+	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -33,9 +36,14 @@ type trunkScene struct {
 
 func newTrunkScene(t *testing.T) *trunkScene {
 	t.Helper()
+	return addTrunk(t, newScene(t))
+}
+
+func addTrunk(t *testing.T, r *rig) *trunkScene {
+	t.Helper()
 
 	trunkMAC := net.HardwareAddr{2, 0, 0, 0, 1, 1}
-	s := &trunkScene{rig: newScene(t)}
+	s := &trunkScene{rig: r}
 	s.trunk = rigLink(t, "trunk", trunkMAC)
 	s.describe(trunkRow, s.trunk, trunkMAC)
 	s.flagDevice(t, 1, 0)
@@ -277,5 +285,24 @@ func TestVLANsRemoved(t *testing.T) {
 	}
 	if s.table.control.at(0).Uses&usesTrunks != 0 {
 		t.Error("the path still asks for VLANs")
+	}
+}
+
+// TestSynProxyOnVLAN: the MSS fits the VLAN, whose MTU may be lower than its trunk's.
+func TestSynProxyOnVLAN(t *testing.T) {
+	s := addTrunk(t, newRig(t, spliceConnections))
+	must.NoError(t, netlink.LinkSetMTU(links.Device(t, frontName), 1400))
+
+	f := families[0]
+	service := lvs.Service{ServiceKey: f.service(lvs.TCP, masqPort), Scheduler: "rr", Flags: lvs.SynProxy}
+	must.NoError(t, s.table.AddService(service))
+	must.NoError(t, s.table.AddDestination(service.ServiceKey, f.destination(serverPort, lvs.Masquerade, 1)))
+
+	verdict, out := s.onTrunk(t, withTag(arrivesByFront, fullSYN.in(t, f.request(lvs.TCP, masqPort))))
+	answer, _ := readSegment(t, withoutTag(out))
+
+	got := answer.option(layers.TCPOptionKindMSS)
+	if verdict != xdpTX || answer.flags != "SA" || !slices.Equal(got, mss(1360).OptionData) {
+		t.Errorf("verdict %d with %v, want XDP_TX with a SYN-ACK and MSS 1360", verdict, answer)
 	}
 }

@@ -112,3 +112,10 @@ func TestBootKeepsChosenHooks(t *testing.T) {
 		t.Errorf("lines (-want +got):\n%s", diff)
 	}
 }
+
+func TestBootKeepsVLANXDP(t *testing.T) {
+	got := loadLines(&datapath.Status{VLANXDP: true, Interfaces: []datapath.Interface{{Name: "bond0.10", Hook: "xdp"}}})
+	if want := "datapath load --interface bond0.10 --vlan-xdp\n"; got != want {
+		t.Errorf("the lines are %q, want %q", got, want)
+	}
+}
