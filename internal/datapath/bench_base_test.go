@@ -8,7 +8,7 @@ import (
 	"github.com/drover-lvs/drover/test/must"
 )
 
-// A benchBase returns the load that a target compares a case with. It runs in the case's own data path.
+// A benchBase returns the load that a target compares a case with. Most run in the case's own data path.
 type benchBase func(b *bench, load benchLoad) (*bench, benchLoad)
 
 func withoutRules(b *bench, load benchLoad) (*bench, benchLoad) {
@@ -29,6 +29,15 @@ func oneCPU(b *bench, _ benchLoad) (*bench, benchLoad) {
 	syn := b.stream(b.generator, benchStep{flags: "S"})
 	syn.flows.Next = uint32(b.flows / 3 * 2) // the two CPUs have the other flows
 	return b, syn.costAt
+}
+
+// newConnection needs a data path of its own, because a flood has filled the case's table.
+func newConnection(b *bench, _ benchLoad) (*bench, benchLoad) {
+	calm := b.benchCase
+	calm.flood = false
+
+	other := newBench(b.t, b.generator, calm, b.capacity)
+	return other, other.load()
 }
 
 func asNAT(b *bench, _ benchLoad) (*bench, benchLoad) {

@@ -26,7 +26,7 @@ type benchFlows struct {
 	Ipv6   bool
 	Reply  bool
 	Tunnel bool
-	Pad    uint8
+	Answer bool
 	Port   uint16
 	Pad2   uint16
 }

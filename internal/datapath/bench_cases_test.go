@@ -31,6 +31,8 @@ type benchCase struct {
 	first    int         // the number of the first service, and of the first server
 	exact    bool        // with fresh: the service is never busy, as below batch_rate
 	twoCPUs  bool        // with fresh: two CPUs send at the same time
+	flood    bool        // with fresh: half-open connections have reached their limit
+	synProxy bool        // with fresh: the SYN proxy answers
 	steps    []benchStep // with fresh: the cost is that of these packets of each connection together
 }
 
@@ -45,11 +47,11 @@ const (
 type benchGroup struct {
 	capacity uint32
 	rounds   int
-	fullNAT  bool // the programs are loaded as a site with FULLNAT has them
+	maps     mapGroup // the optional maps that have grown, and so the code that is loaded
 	cases    []benchCase
 }
 
-var benchGroups = []benchGroup{{DefaultConnections, 5, false, []benchCase{
+var benchGroups = []benchGroup{{DefaultConnections, 5, 0, []benchCase{
 	{name: "DR, 1 flow", flows: 1, forward: byDR},
 	{name: "DR by XDP_TX, 1 flow", flows: 1, forward: byDR, oneArm: true},
 	{name: "NAT, 1 flow", flows: 1, forward: byNAT},
@@ -75,9 +77,12 @@ var benchGroups = []benchGroup{{DefaultConnections, 5, false, []benchCase{
 	{name: "new DR, wrr, two CPUs", flows: 450_000, forward: byDR, fresh: true, twoCPUs: true, base: oneCPU, sched: "wrr"},
 	{name: "new DR, mh, two CPUs", flows: 450_000, forward: byDR, fresh: true, twoCPUs: true, base: oneCPU, sched: "mh"},
 	{name: "new DR, wlc, two CPUs", flows: 450_000, forward: byDR, fresh: true, twoCPUs: true, base: oneCPU, sched: "wlc"},
+	{name: "flood, DR, mh", flows: 450_000, forward: byDR, fresh: true, flood: true, base: newConnection, sched: "mh"},
+	{name: "flood, IPIP, mh", flows: 450_000, forward: byTunnel, fresh: true, flood: true, base: newConnection, sched: "mh"},
+	{name: "flood, DR, wlc", flows: 450_000, forward: byDR, fresh: true, flood: true, base: newConnection, sched: "wlc"},
 	{name: "whole DR connection", flows: 450_000, forward: byDR, fresh: true, steps: shortDR},
 	{name: "whole NAT connection", flows: 450_000, forward: byNAT, fresh: true, steps: shortNAT, servers: 1},
-}}, {DefaultConnections, 3, false, []benchCase{
+}}, {DefaultConnections, 3, 0, []benchCase{
 	{name: "1,000 clients", flows: 1000, forward: byDR, spread: true},
 	{name: "1,000 persistent clients", flows: 1000, forward: byDR, spread: true, persist: true},
 	{name: "1,000 clients, rules", flows: 1000, forward: byDR, spread: true, rules: 100_000, base: withoutRules},
@@ -90,13 +95,15 @@ var benchGroups = []benchGroup{{DefaultConnections, 5, false, []benchCase{
 	{name: "TC: IPv6 DR, 1 flow", flows: 1, forward: byDR, ipv6: true, byTC: true},
 	{name: "TC: DR, 100,000 flows", flows: 100_000, forward: byDR, byTC: true},
 	{name: "TC: new DR, rr", flows: 450_000, forward: byDR, fresh: true, byTC: true},
-}}, {DefaultConnections, 3, true, []benchCase{
+}}, {DefaultConnections, 3, groupFullNATMaps, []benchCase{
 	{name: "FULLNAT, 1 flow", flows: 1, forward: byFullNAT, servers: 1, base: asNAT},
 	{name: "FULLNAT reply, 1 flow", flows: 1, forward: byFullNAT, servers: 1, reply: true, base: asNAT},
 	{name: "FULLNAT, 100,000 flows", flows: 100_000, forward: byFullNAT, base: asNAT},
 	{name: "new FULLNAT, rr", flows: 450_000, forward: byFullNAT, fresh: true, servers: 32, base: asNAT},
 	{name: "new FULLNAT, two CPUs", flows: 450_000, forward: byFullNAT, fresh: true, servers: 32, twoCPUs: true, base: oneCPU},
-}}, {1 << 22, 3, false, []benchCase{
+}}, {DefaultConnections, 3, groupSpliceMaps, []benchCase{
+	{name: "SYN proxy, a SYN", flows: 450_000, forward: byNAT, fresh: true, synProxy: true},
+}}, {1 << 22, 3, 0, []benchCase{
 	{name: "DR, 4,000,000 flows", flows: 4_000_000, forward: byDR},
 	{name: "IPv6 DR, 4,000,000 flows", flows: 4_000_000, forward: byDR, ipv6: true},
 	{name: "TC: DR, 4,000,000 flows", flows: 4_000_000, forward: byDR, byTC: true},
@@ -138,6 +145,10 @@ func (c benchCase) hook() benchHook {
 // outcome returns the counter in which the case's requests or replies must end.
 func (c benchCase) outcome(reply bool) string {
 	switch {
+	case c.flood:
+		return "forward stateless"
+	case c.synProxy:
+		return "answer syn_cookie"
 	case c.forward == byFullNAT && reply:
 		return "forward fullnat_out"
 	case c.forward == byFullNAT:
@@ -164,6 +175,10 @@ func (c benchCase) service(i int) lvs.Service {
 	}
 	if c.sched == "mh" {
 		s.Flags = lvs.SchedFlag2 // mh-port: the clients have few addresses
+	}
+
+	if c.synProxy {
+		s.Flags = lvs.SynProxy
 	}
 
 	if c.persist {

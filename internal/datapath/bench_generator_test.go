@@ -56,7 +56,7 @@ func newStream(t *testing.T, g *benchObjects, r *rig, c benchCase, flags string,
 	s.flows = benchFlows{
 		Head: binary.LittleEndian.Uint64(s.frame), Length: uint32(len(s.frame)),
 		Count: uint32(c.flows), Stride: 1, Client: binary.BigEndian.Uint32(client[12:]),
-		Port: 1024, Ipv6: c.ipv6, Reply: c.reply, Tunnel: c.forward == byTunnel,
+		Port: 1024, Ipv6: c.ipv6, Reply: c.reply, Tunnel: c.forward == byTunnel, Answer: c.synProxy,
 	}
 
 	words := s.frame[2:] // FIRST4

@@ -29,6 +29,9 @@ var (
 	}
 )
 
+// floodFlows is more than a round of a flood sends, so no SYN comes twice.
+const floodFlows = 1 << 22
+
 // inFlight is how many whole connections are open at a time.
 const inFlight = 2500
 
@@ -51,6 +54,10 @@ func (b *bench) load() benchLoad {
 		return b.onTwoCPUs(syn)
 	case b.steps != nil:
 		return b.wholeConnections()
+	case b.flood:
+		b.fillWithSYNs()
+		syn.flows.Count = floodFlows
+		return syn.costAt
 	case b.fresh:
 		return syn.costAt
 	}
@@ -70,6 +77,15 @@ func (b *bench) load() benchLoad {
 	}
 
 	return s.costAt
+}
+
+// fillWithSYNs sends SYNs from other clients than the case's, until no more get an entry. A round takes less than a
+// second on the data path's clock, so no entry becomes free.
+func (b *bench) fillWithSYNs() {
+	syn := b.stream(b.generator, benchStep{flags: "S"})
+	syn.flows.Client += floodFlows >> 15 // the generator has so many ports for each address
+	syn.flows.Count = 2 * b.capacity
+	syn.send(int(syn.flows.Count))
 }
 
 func (s *stream) costAt(entry *ebpf.Program, packets int) float64 {

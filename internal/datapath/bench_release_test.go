@@ -37,15 +37,22 @@ var (
 // the same memory with the same hash, and can take turns burst by burst.
 type releasePath struct {
 	round  *testing.T // the programs stay loaded until it ends
-	loaded map[benchHook]*ebpf.Program
+	loaded map[releaseKey]*ebpf.Program
+}
+
+// A releaseKey has the maps too, because a round may use more than one data path.
+type releaseKey struct {
+	hook benchHook
+	maps *directorMaps
 }
 
 // entry returns the release's entry program for a hook, and loads it on first use.
 func (r *releasePath) entry(t *testing.T, hook benchHook, maps *directorMaps) *ebpf.Program {
 	t.Helper()
 
-	if r.loaded[hook] != nil {
-		return r.loaded[hook]
+	key := releaseKey{hook, maps}
+	if r.loaded[key] != nil {
+		return r.loaded[key]
 	}
 
 	object, err := exec.Command("git", "show", benchRelease+":internal/datapath/"+hook.object).Output()
@@ -84,6 +91,6 @@ func (r *releasePath) entry(t *testing.T, hook benchHook, maps *directorMaps) *e
 		must.NoError(t, all.Maps[hook.stages].Put(uint32(stage), all.Programs[name]))
 	}
 
-	r.loaded[hook] = all.Programs[hook.entry]
-	return r.loaded[hook]
+	r.loaded[key] = all.Programs[hook.entry]
+	return r.loaded[key]
 }

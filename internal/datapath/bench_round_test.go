@@ -26,6 +26,7 @@ type bench struct {
 	benchCase
 	t           *testing.T
 	generator   *benchObjects
+	capacity    uint32        // of the connection table
 	firstClient uint32        // added to the clients' addresses
 	second      *benchObjects // the generator of the second CPU, if the case has one
 }
@@ -33,7 +34,7 @@ type bench struct {
 func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *bench {
 	t.Helper()
 
-	b := &bench{benchCase: c, t: t, generator: g}
+	b := &bench{benchCase: c, t: t, generator: g, capacity: capacity}
 	if c.twoCPUs {
 		b.second = loadGenerator(t, capacity)
 	}
@@ -45,7 +46,9 @@ func newBench(t *testing.T, g *benchObjects, c benchCase, capacity uint32) *benc
 	}
 
 	allowTX(t, b.objects.Devices, c.oneArm)
-	b.tune("half_open_max", "100") // all SYNs come before the first ACK
+	if !c.flood {
+		b.tune("half_open_max", "100") // all SYNs come before the first ACK
+	}
 	if c.exact {
 		b.tune("batch_rate", "0")
 	}
@@ -133,7 +136,7 @@ func (b *bench) round(release *ebpf.Program, packets int) (c costs) {
 	contenders := []contender{{b, load, b.entry(), &c.Packet}, {b, load, release, &c.Release}}
 	if b.base != nil {
 		base, baseLoad := b.base(b, load)
-		contenders = append(contenders, contender{base, baseLoad, b.entry(), &c.Base})
+		contenders = append(contenders, contender{base, baseLoad, base.entry(), &c.Base})
 	}
 
 	if b.fresh {
@@ -175,7 +178,11 @@ type contender struct {
 // don't fit anyway.
 func (b *bench) warm(load benchLoad, entry *ebpf.Program) {
 	b.t.Helper()
-	if !b.fresh && b.flows <= benchBurst {
+
+	switch {
+	case b.flood:
+		load(entry, benchBurst)
+	case !b.fresh && b.flows <= benchBurst:
 		load(entry, b.flows)
 	}
 }

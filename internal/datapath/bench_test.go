@@ -82,7 +82,7 @@ func (g benchGroup) round(t *testing.T, rows []benchRow, options rounds.Options)
 	defer func() { editRigSpec = func(*ebpf.CollectionSpec) {} }()
 
 	generator := loadGenerator(t, g.capacity)
-	release := releasePath{round: t, loaded: map[benchHook]*ebpf.Program{}}
+	release := releasePath{round: t, loaded: map[releaseKey]*ebpf.Program{}}
 	for i, row := range rows {
 		t.Run(row.name, func(t *testing.T) {
 			b := newBench(t, generator, row.benchCase, g.capacity)
@@ -98,15 +98,16 @@ func (g benchGroup) round(t *testing.T, rows []benchRow, options rounds.Options)
 
 // shrinkUnused leaves the maps of unused features small. The verifier then drops their code.
 func (g benchGroup) shrinkUnused(spec *ebpf.CollectionSpec) {
-	used := groupServerMaps | groupListMaps | groupAccessMaps
-	if g.fullNAT {
-		used |= groupFullNATMaps
-	}
+	used := groupServerMaps | groupListMaps | groupAccessMaps | g.maps
 
 	for name, m := range growingMaps {
 		if m.group&used == 0 {
 			spec.Maps[name].MaxEntries = 1
 		}
+	}
+
+	if used&groupSpliceMaps != 0 {
+		growSpliceMaps(spec)
 	}
 }
 

@@ -158,7 +158,9 @@ type directorBatches struct {
 	Evicted   uint64
 	ReplyHash uint64
 	BoundAt   uint32
-	Pad       [9]uint32
+	Pad       uint32
+	Skipped   uint64
+	Pad2      [3]uint64
 }
 
 type directorBinding struct {
@@ -1297,6 +1299,7 @@ const (
 	directorProgDrawTwo          = "draw_two"
 	directorProgDroverXdp        = "drover_xdp"
 	directorProgDroverXdpVlan    = "drover_xdp_vlan"
+	directorProgFloodSyn         = "flood_syn"
 	directorProgForwardSpliced   = "forward_spliced"
 	directorProgForwardStateless = "forward_stateless"
 	directorProgFragment         = "fragment"
@@ -1394,6 +1397,7 @@ type directorProgramSpecs struct {
 	DrawTwo          *ebpf.ProgramSpec `ebpf:"draw_two"`
 	DroverXdp        *ebpf.ProgramSpec `ebpf:"drover_xdp"`
 	DroverXdpVlan    *ebpf.ProgramSpec `ebpf:"drover_xdp_vlan"`
+	FloodSyn         *ebpf.ProgramSpec `ebpf:"flood_syn"`
 	ForwardSpliced   *ebpf.ProgramSpec `ebpf:"forward_spliced"`
 	ForwardStateless *ebpf.ProgramSpec `ebpf:"forward_stateless"`
 	Fragment         *ebpf.ProgramSpec `ebpf:"fragment"`
@@ -1771,6 +1775,7 @@ type directorPrograms struct {
 	DrawTwo          *ebpf.Program `ebpf:"draw_two"`
 	DroverXdp        *ebpf.Program `ebpf:"drover_xdp"`
 	DroverXdpVlan    *ebpf.Program `ebpf:"drover_xdp_vlan"`
+	FloodSyn         *ebpf.Program `ebpf:"flood_syn"`
 	ForwardSpliced   *ebpf.Program `ebpf:"forward_spliced"`
 	ForwardStateless *ebpf.Program `ebpf:"forward_stateless"`
 	Fragment         *ebpf.Program `ebpf:"fragment"`
@@ -1810,6 +1815,7 @@ func (p *directorPrograms) Close() error {
 		p.DrawTwo,
 		p.DroverXdp,
 		p.DroverXdpVlan,
+		p.FloodSyn,
 		p.ForwardSpliced,
 		p.ForwardStateless,
 		p.Fragment,

@@ -140,7 +140,7 @@ func stagePrograms(p *directorPrograms) []*ebpf.Program {
 		p.AnswerError, p.DroverXdp, p.Icmp, p.Fragment,
 		p.SchedRand, p.Tunnel, p.TunnelError, p.PersistClient, p.AnswerReset, p.KnownConn, p.PersistTemplate,
 		p.RecordEnd, p.OpenConn, p.ChangeConn, p.FullPath, p.Fullnat, p.Nat64, p.Nat64Error,
-		p.ForwardSpliced, p.Ftp, p.ParseRest,
+		p.ForwardSpliced, p.Ftp, p.ParseRest, p.FloodSyn,
 	}
 }
 

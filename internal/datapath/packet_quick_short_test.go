@@ -25,7 +25,7 @@ func shortServices(r *rig, random *rand.Rand) (all []shortService) {
 	must.NoError(r.t, r.table.Begin())
 
 	for _, f := range families {
-		for i, scheduler := range []string{"rr", "wrr", "wlc", "lc", "sh", "rr", "sed"} {
+		for i, scheduler := range []string{"rr", "wrr", "wlc", "lc", "sh", "rr", "sed", "mh", "fo"} {
 			port := uint16(100 + i)
 			s := shortService{family: f, Service: lvs.Service{ServiceKey: f.service(lvs.TCP, port), Scheduler: scheduler}}
 			if i == 5 {

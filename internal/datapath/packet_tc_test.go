@@ -32,7 +32,7 @@ func TestSlowAtTC(t *testing.T) {
 		TestJumboForwarded, TestJumboAnswered,
 		TestLease,
 		TestThresholds,
-		TestMutatedFrames, TestQuickAsFull, TestQuickWholeConnection,
+		TestMutatedFrames, TestQuickAsFull, TestQuickWholeConnection, TestQuickFlood, TestQuickFloodAsFull,
 		TestForwardingSwitchedOff, TestServerIdleForWeeks, TestHeaderBehindThePacket,
 		TestPassesUntouched, TestTCPWithoutConnection, TestFrameForAnother,
 		TestPersistence, TestOtherPorts, TestOnePacket,

@@ -63,8 +63,7 @@ func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 	must.NoError(t, err)
 	editRigSpec(spec)
 	if connections == spliceConnections {
-		spec.Maps[directorMapSplices].MaxEntries = connections + 1
-		spec.Maps[directorMapSynAcks].MaxEntries = synAckRows
+		growSpliceMaps(spec)
 	}
 
 	origin := newOrigin()
@@ -92,6 +91,12 @@ func loadRigObjects(t *testing.T, connections uint32) *rigObjects {
 	must.NoError(t, err)
 
 	return o
+}
+
+// growSpliceMaps sizes the maps as for a site with the SYN proxy.
+func growSpliceMaps(spec *ebpf.CollectionSpec) {
+	spec.Maps[directorMapSplices].MaxEntries = spec.Maps[directorMapConns].MaxEntries
+	spec.Maps[directorMapSynAcks].MaxEntries = synAckRows
 }
 
 func (o *rigObjects) programsAtTC(t *testing.T) *tcPrograms {

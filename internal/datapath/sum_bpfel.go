@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xee37fadf
+	directorCRC = 0x6507cf86
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x78165d7e217de068
+	directorSum = 0xe04188cf811e8359
 )

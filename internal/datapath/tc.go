@@ -61,6 +61,6 @@ func tcStages(p *tcPrograms) []*ebpf.Program {
 		p.AnswerError, p.DroverTc, p.Icmp, p.Fragment,
 		p.SchedRand, p.Tunnel, p.TunnelError, p.PersistClient, p.AnswerReset, p.KnownConn, p.PersistTemplate,
 		p.RecordEnd, p.OpenConn, p.ChangeConn, p.FullPath, p.Fullnat, p.Nat64, p.Nat64Error,
-		p.ForwardSpliced, p.Ftp, p.ParseRest,
+		p.ForwardSpliced, p.Ftp, p.ParseRest, p.FloodSyn,
 	}
 }

@@ -103,6 +103,7 @@ const (
 	tcProgChangeConn       = "change_conn"
 	tcProgConnectServer    = "connect_server"
 	tcProgDroverTc         = "drover_tc"
+	tcProgFloodSyn         = "flood_syn"
 	tcProgForwardSpliced   = "forward_spliced"
 	tcProgForwardStateless = "forward_stateless"
 	tcProgFragment         = "fragment"
@@ -186,6 +187,7 @@ type tcProgramSpecs struct {
 	ChangeConn       *ebpf.ProgramSpec `ebpf:"change_conn"`
 	ConnectServer    *ebpf.ProgramSpec `ebpf:"connect_server"`
 	DroverTc         *ebpf.ProgramSpec `ebpf:"drover_tc"`
+	FloodSyn         *ebpf.ProgramSpec `ebpf:"flood_syn"`
 	ForwardSpliced   *ebpf.ProgramSpec `ebpf:"forward_spliced"`
 	ForwardStateless *ebpf.ProgramSpec `ebpf:"forward_stateless"`
 	Fragment         *ebpf.ProgramSpec `ebpf:"fragment"`
@@ -530,6 +532,7 @@ type tcPrograms struct {
 	ChangeConn       *ebpf.Program `ebpf:"change_conn"`
 	ConnectServer    *ebpf.Program `ebpf:"connect_server"`
 	DroverTc         *ebpf.Program `ebpf:"drover_tc"`
+	FloodSyn         *ebpf.Program `ebpf:"flood_syn"`
 	ForwardSpliced   *ebpf.Program `ebpf:"forward_spliced"`
 	ForwardStateless *ebpf.Program `ebpf:"forward_stateless"`
 	Fragment         *ebpf.Program `ebpf:"fragment"`
@@ -565,6 +568,7 @@ func (p *tcPrograms) Close() error {
 		p.ChangeConn,
 		p.ConnectServer,
 		p.DroverTc,
+		p.FloodSyn,
 		p.ForwardSpliced,
 		p.ForwardStateless,
 		p.Fragment,

@@ -259,6 +259,12 @@ func (t *Table) Incidents() (events []*Event, skipped uint64, err error) {
 	}
 	defer notes.close() //nolint:errcheck // only read
 
+	batches, err := mapArray[directorBatches](t.maps.CpuBatches)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer batches.close() //nolint:errcheck // only read
+
 	written := atomic.LoadUint64(&recorders.at(0).Written)
 	size := uint64(len(notes.elements))
 	names := newEventDecoder(t)
@@ -267,5 +273,11 @@ func (t *Table) Incidents() (events []*Event, skipped uint64, err error) {
 		events = append(events, names.event(&note))
 	}
 
-	return events, atomic.LoadUint64(&recorders.at(0).Skipped), nil
+	// Programs before 0.5.0 counted in the recorder.
+	skipped = atomic.LoadUint64(&recorders.at(0).Skipped)
+	for cpu := range batches.elements {
+		skipped += atomic.LoadUint64(&batches.elements[cpu].Skipped)
+	}
+
+	return events, skipped, nil
 }

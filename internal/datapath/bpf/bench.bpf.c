@@ -28,7 +28,7 @@ struct flows {
 	bool ipv6;
 	bool reply;  /* the client is the destination */
 	bool tunnel; /* the program under test puts a header in front */
-	__u8 pad;
+	bool answer; /* it turns the frame into an answer of another length */
 	__u16 port; /* of the first flow, host byte order */
 	__u16 pad2;
 };
@@ -93,6 +93,8 @@ int xdp_generate(struct xdp_md *ctx)
 	/* Each repeat of a run gets the frame as the last one left it. The call is made in front of the floor too,
 	 * so that its cost counts as the generator's. */
 	if (flows.tunnel && bpf_xdp_adjust_head(ctx, ctx->data_end - ctx->data - flows.length))
+		return XDP_ABORTED;
+	if (flows.answer && bpf_xdp_adjust_tail(ctx, flows.length - (ctx->data_end - ctx->data)))
 		return XDP_ABORTED;
 	if (write_frame((void *)(long)ctx->data, (void *)(long)ctx->data_end))
 		bpf_tail_call(ctx, &xdp_target, 0);

@@ -158,7 +158,7 @@ STAGE(forward_stateless)
 	if (s->outcome == OUTCOME_FORWARD_ICMP)
 		return relay_by_hash(ctx, s);
 	if (s->packet.event == EVENT_SYN || s->packet.event == EVENT_INIT || s->packet.protocol == IPPROTO_UDP)
-		note_overflow();
+		note_overflow(control());
 	return stateless(ctx, s);
 }
 

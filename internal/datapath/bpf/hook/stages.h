@@ -33,6 +33,7 @@ enum stage {
 	STAGE_SPLICE,    /* a packet of a connection with the SYN proxy or a PROXY header */
 	STAGE_FTP,       /* a packet of an FTP control connection, or the SYN of its data connection */
 	STAGE_CHAIN,     /* a fragment or a packet with options came, and is parsed only in part */
+	STAGE_FLOOD,     /* a plain SYN that gets no entry: the short path */
 	STAGES,
 };
 

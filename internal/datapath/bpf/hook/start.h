@@ -9,6 +9,7 @@
 #include "hook/lease.h"
 #include "quick/quick.h"
 #include "quick/quick_change.h"
+#include "quick/quick_flood.h"
 #include "quick/quick_open.h"
 
 /* find_current returns the packet's connection, or NULL if there is none or it is over. One that is over is ended,
@@ -150,6 +151,13 @@ SEC(HOOK_SECTION)
 int open_conn(struct context *ctx)
 {
 	return after_quick(ctx, quick_open(ctx), true);
+}
+
+/* STAGE_FLOOD. */
+SEC(HOOK_SECTION)
+int flood_syn(struct context *ctx)
+{
+	return after_quick(ctx, quick_flood(ctx), true);
 }
 
 /* STAGE_CHANGE. */

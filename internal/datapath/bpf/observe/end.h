@@ -6,6 +6,7 @@
 #include "forward/leave.h"
 #include "hook/receipt.h"
 #include "hook/stages.h"
+#include "schedule/batch.h"
 
 #define NOTES_PER_SECOND 64    /* per outcome and CPU; the excess is only counted */
 #define EVENTS_PER_SECOND 5000 /* on each CPU */
@@ -65,6 +66,27 @@ static __always_inline bool within_limit(__u32 row, __u32 most, __u32 second)
 	return s->count++ < most;
 }
 
+/* count_skipped counts a packet that the flight recorder has no room for. In a flood, all CPUs do so for each packet. */
+static __always_inline void count_skipped(void)
+{
+	struct batches *own = own_batches();
+
+	if (own)
+		own->skipped++;
+}
+
+/* skip_note counts a packet as skipped if its outcome has used up this second's notes. It reports whether it did. */
+static __always_inline bool skip_note(__u32 outcome, const struct control *k)
+{
+	struct second *s = bpf_map_lookup_elem(&note_rates, &outcome);
+
+	if (!s || s->second != READ(k->now) / 1000 || s->count < NOTES_PER_SECOND)
+		return false;
+
+	count_skipped();
+	return true;
+}
+
 /* fill_note records a packet and the state of its connection. */
 static __always_inline void fill_note(struct note *n, const struct packet *p, __u32 outcome, __u32 ifindex,
 				      const struct control *k)
@@ -115,7 +137,7 @@ __noinline int note_packet(const struct packet *p, __u32 outcome, __u32 ifindex)
 		return 0;
 
 	if (!within_limit(outcome % OUTCOME_ROWS, NOTES_PER_SECOND, READ(k->now) / 1000)) {
-		__sync_fetch_and_add(&r->skipped, 1);
+		count_skipped();
 		return 0;
 	}
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: (GPL-2.0 OR BSD-2-Clause) */
-/* The short path, for most packets: a plain frame of an established connection, whose next hop is known. Its two other
- * parts open connections (quick_open.h) and change their states (quick_change.h).
+/* The short path, for most packets: a plain frame of an established connection, whose next hop is known. Its other
+ * parts open connections (quick_open.h), change their states (quick_change.h), and forward floods (quick_flood.h).
  *
  * It checks everything before it writes anything, and leaves each exception to the full path. TestQuickAsFull
  * compares the two. See docs/design/packets.md#the-short-path. */
@@ -12,6 +12,22 @@
 static __always_inline int try_change(struct context *ctx)
 {
 	jump(ctx, STAGE_CHANGE);
+	return FULL_PATH;
+}
+
+static __always_inline int try_open(struct context *ctx, struct plain f, const struct control *k)
+{
+	if (READ(k->uses) & USES_MARKS)
+		return FULL_PATH;
+
+	if (unlikely(is_flooded(k))) {
+		prefetch_set(plain_hash(f, SOURCE));
+		jump(ctx, STAGE_FLOOD);
+		return FULL_PATH;
+	}
+
+	prefetch_home_and_port(plain_hash(f, SOURCE));
+	jump(ctx, STAGE_OPEN);
 	return FULL_PATH;
 }
 
@@ -91,11 +107,7 @@ static __always_inline int quick_as(struct context *ctx, struct plain f, void *e
 	if (f.protocol == IPPROTO_TCP && unlikely(plain_flags(f) != TCP_ACK)) {
 		if (plain_flags(f) != TCP_SYN)
 			return plain_flags(f) & TCP_SYN ? FULL_PATH : try_change(ctx);
-		if (!(READ(k->uses) & USES_MARKS)) {
-			prefetch_home_and_port(plain_hash(f, SOURCE));
-			jump(ctx, STAGE_OPEN);
-		}
-		return FULL_PATH;
+		return try_open(ctx, f, k);
 	}
 	if (unlikely(looks_like_reply(f, k))) {
 		r = find_reply(f, k);

@@ -15,15 +15,23 @@
 /* The flags of services that need nothing special: ip_vs's own, and those of ours that a plain SYN does not depend on. */
 #define PLAIN_SERVICE (0xffff | SERVICE_WAITS | SERVICE_QUICK_PROBE | SERVICE_ECMP)
 
+/* may_be_from_server reports whether a SYN may be a reply within a connection. */
+static __always_inline bool may_be_from_server(struct plain f)
+{
+	__u32 index = tagged(plain_hash(f, DESTINATION), &(__u64){ 0 });
+	struct conn *c = index ? conn_at(index) : NULL;
+
+	return c && READ(c->cport) == plain_ports(f)[DESTINATION];
+}
+
 /* may_be_known reports whether a SYN may belong to a connection, as a request or as a reply. If not, and its home is
  * taken, it prefetches the entry that the connection will get. */
 static __always_inline bool may_be_known(struct plain f, __u64 hash)
 {
-	__u32 index = tagged(plain_hash(f, DESTINATION), &(__u64){ 0 });
-	struct conn *c = index ? conn_at(index) : NULL;
+	__u32 index;
 	__u64 word;
 
-	if ((c && READ(c->cport) == plain_ports(f)[DESTINATION]) || tagged(hash, &word) || SPILLS(word))
+	if (may_be_from_server(f) || tagged(hash, &word) || SPILLS(word))
 		return true;
 	if (tag_in(word, home_of(hash)) != TAG_FREE && (index = with_tag(set_number(home_of(hash)), word, TAG_FREE)))
 		prefetch_entry(index);
@@ -55,6 +63,20 @@ static __always_inline struct service *known_service(struct service_key *key, co
 	known->service = *stored;
 	known->stamp = stamp;
 	return &known->service;
+}
+
+/* plain_service fills in the key of a SYN's service. It returns the service, or NULL if the SYN needs the full path. */
+static __always_inline struct service *plain_service(struct plain f, struct service_key *key, const struct control *k)
+{
+	struct service *service;
+
+	if (READ(k->drop_rate) || READ(k->limit_rate))
+		return NULL;
+
+	key->addr = plain_packet(f).destination;
+	*(pair32 *)&key->port = plain_ports(f)[DESTINATION] | (__u32)(f.protocol | f.family << 8) << 16;
+	service = known_service(key, k);
+	return service && !(service->flags & ~PLAIN_SERVICE) ? service : NULL;
 }
 
 /* admits makes the checks of new_conn, and counts the hit of an access rule if they all pass. */
@@ -178,43 +200,44 @@ static __always_inline int quick_connect(struct context *ctx, struct plain f, co
 	return send_by_lane(ctx, f, l, c, index, state, slot, k);
 }
 
+/* admitted leaves a SYN to the full path, with its service, and with its server or NO_SERVER. */
+static __always_inline int admitted(const struct service *service, const struct service_key *key, __u32 slot)
+{
+	struct scratch *s = scratch();
+
+	if (!s)
+		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
+
+	s->service = *service;
+	s->key = *key;
+	s->slot = slot;
+	return ADMITTED;
+}
+
 static __always_inline int open_as(struct context *ctx, struct plain f)
 {
 	struct control *k = control();
 	struct service *service;
 	struct service_key key = {};
-	struct scratch *s;
 	struct pick pick;
 	__u64 hash;
 	int result;
 	__u32 in;
 
-	if (!k || !shows_headers(ctx, f) || READ(k->drop_rate) || READ(k->limit_rate))
+	if (!k || !shows_headers(ctx, f))
 		return FULL_PATH;
 
 	hash = plain_hash(f, SOURCE);
-	key.addr = plain_packet(f).destination;
-	*(pair32 *)&key.port = plain_ports(f)[DESTINATION] | (__u32)(f.protocol | f.family << 8) << 16;
-	service = known_service(&key, k);
+	service = plain_service(f, &key, k);
 	in = arrival_interface(ctx, k);
-	if (!service || service->flags & ~PLAIN_SERVICE || may_be_known(f, hash) || !admits(ctx, f, &key, in, k))
+	if (!service || may_be_known(f, hash) || !admits(ctx, f, &key, in, k))
 		return FULL_PATH;
 
 	pick = quick_pick(f, service, hash, k);
 	MERGE(pick.slot);
 	MERGE(pick.tournament);
 	result = pick.slot ? quick_connect(ctx, f, &key, hash, pick, READ(service->locals), in, k) : ADMITTED;
-	if (likely(result != ADMITTED))
-		return result;
-
-	s = scratch();
-	if (!s)
-		return finish(OUTCOME_DROP_INTERNAL, XDP_DROP);
-
-	s->service = *service;
-	s->key = key;
-	s->slot = pick.slot;
-	return ADMITTED;
+	return likely(result != ADMITTED) ? result : admitted(service, &key, pick.slot);
 }
 
 /* quick_open takes a plain SYN, whose set and home the entry program has begun to fetch. */

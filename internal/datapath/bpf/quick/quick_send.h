@@ -58,6 +58,11 @@ static __always_inline void address_by_lane(pair32 *macs, const struct lane *l)
 	macs[2] = l->macs[2];
 }
 
+static __always_inline int lane_verdict(const struct lane *l)
+{
+	return AT_TC || l->out ? bpf_redirect(l->out, 0) : l->verdict;
+}
+
 /* leave_by_lane counts a frame that has its MACs, and returns its verdict. */
 static __always_inline int leave_by_lane(struct lane *l, enum lane_way way, __u32 slot, __u32 length)
 {
@@ -67,7 +72,7 @@ static __always_inline int leave_by_lane(struct lane *l, enum lane_way way, __u3
 	} else {
 		count_without_lane(way, slot, length);
 	}
-	return AT_TC || l->out ? bpf_redirect(l->out, 0) : l->verdict;
+	return lane_verdict(l);
 }
 
 /* wrap puts a frame into an IPIP tunnel, with the lane's MACs. */

@@ -51,7 +51,9 @@ struct batches {
 	__u64 evicted; /* adds to struct room's */
 	__u64 reply_hash; /* of the pair that the last FULLNAT server tries next, until a SYN has prefetched it; else 0 */
 	__u32 bound_at;   /* clock, ms, when the short path last sent a packet to a FULLNAT server */
-	__u32 pad[9];     /* to the end of a cache line */
+	__u32 pad;
+	__u64 skipped;    /* adds to struct recorder's */
+	__u64 pad2[3];    /* to the end of a cache line */
 };
 
 /* A row for each CPU. A per-CPU map could not be mapped into memory. */

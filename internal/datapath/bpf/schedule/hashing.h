@@ -101,9 +101,9 @@ static __always_inline void sip_round(__u64 v[4])
 	v[2] = rotate(v[2], 32);
 }
 
-/* maglev_bucket hashes a number to one of mh's buckets: SipHash-1-3 of its 4 bytes, the low 32
+/* sip_bucket hashes a number to one of mh's buckets: SipHash-1-3 of its 4 bytes, the low 32
  * bits, with the key that ip_vs has. */
-__noinline __u32 maglev_bucket(__u32 number)
+static __always_inline __u32 sip_bucket(__u32 number)
 {
 	const __u64 key = 2654435761;
 	__u64 data = 4ull << 56 | number;
@@ -120,6 +120,12 @@ __noinline __u32 maglev_bucket(__u32 number)
 	sip_round(v);
 	sip_round(v);
 	return (__u32)(v[0] ^ v[1] ^ v[2] ^ v[3]) % MAGLEV_BUCKETS;
+}
+
+/* maglev_bucket is sip_bucket for the rare callers, where a call costs less than a copy. */
+__noinline __u32 maglev_bucket(__u32 number)
+{
+	return sip_bucket(number);
 }
 
 /* maglev_element returns the list element of a bucket's server, or 0 if the bucket is empty. */
@@ -139,7 +145,7 @@ __noinline __u32 first_maglev(__u32 block, __u32 number)
 
 	if (!head || !READ(head->max_weight))
 		return NO_SERVER;
-	e = maglev_element(block, block + READ(head->table), maglev_bucket(number));
+	e = maglev_element(block, block + READ(head->table), sip_bucket(number));
 	return accepts(head, e) ? ELEMENT_SLOT(e) : NO_SERVER;
 }
 

@@ -20,12 +20,17 @@ static __always_inline bool overflowed(void)
 	return c && READ(c->overflow);
 }
 
-static __always_inline void note_overflow(void)
+/* note_overflow writes once in a tick, because every packet on every CPU reads control. */
+static __always_inline void note_overflow(struct control *k)
 {
-	struct control *c = control();
+	__u32 now;
 
-	if (c)
-		WRITE(c->overflow, READ(c->now) ?: 1);
+	if (!k)
+		return;
+
+	now = READ(k->now) ?: 1;
+	if (READ(k->overflow) != now)
+		WRITE(k->overflow, now);
 }
 
 /* pick_by_hash returns the first server that accepts connections, starting at a position derived from the hash. */

@@ -54,6 +54,12 @@ static __always_inline bool has_spare(void)
 	return pl && READ(pl->live) < conn_capacity - conn_capacity / 4;
 }
 
+/* is_flooded reports whether a SYN can neither get an entry of its own, nor replace a half-open connection. */
+static __always_inline bool is_flooded(const struct control *k)
+{
+	return !has_spare() && half_open_full(k);
+}
+
 /* is_expendable reports whether an entry may be ended to make room: a half-open connection, or the template of a
  * client that never completed a handshake. An established connection is never ended for a SYN. */
 static __always_inline bool is_expendable(const struct conn *c, __u64 state)

@@ -147,14 +147,19 @@ static __always_inline void prefetch_entry(__u32 index)
 		WRITE(((__u8 *)&c->dest)[3], 0);
 }
 
-/* prefetch_home starts to fetch what a new connection needs, so that it arrives during the service lookup. */
-static __always_inline void prefetch_home(__u64 hash)
+static __always_inline void prefetch_set(__u64 hash)
 {
 	__u64 *set = set_of(home_of(hash));
 
-	prefetch_entry(home_of(hash)); /* first, because this order measures a tenth faster */
 	if (set)
 		(void)READ(*set);
+}
+
+/* prefetch_home starts to fetch what a new connection needs, so that it arrives during the service lookup. */
+static __always_inline void prefetch_home(__u64 hash)
+{
+	prefetch_entry(home_of(hash)); /* first, because this order measures a tenth faster */
+	prefetch_set(hash);
 }
 
 /* tagged returns the index of the entry with a client's tag, or 0, and in *word the word of the client's set. */
