@@ -26,6 +26,9 @@ func configure(o Options) *embed.Config {
 	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(newLogger(o.Log).WithOptions(onCrash(o.Folder)...))
 	c.EnableGRPCGateway = false
 
+	// Heartbeats are most of an idle voter's work. An election begins after 1 s as by default, and etcd wants five in that time.
+	c.TickMs = 200
+
 	c.InitialCluster = c.InitialClusterFromName(o.Name)
 	c.InitialClusterToken = rand.Text() // a new cluster gets a new ID, so members of an old one can't join it
 	c.ForceNewCluster = o.Alone

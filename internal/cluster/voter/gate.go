@@ -161,9 +161,23 @@ func (g *gate) connections() []*conn {
 	return slices.Collect(maps.Keys(g.open))
 }
 
+// recheck closes the connections that are no longer admitted. A peer has many, and is checked once for each protocol.
 func (g *gate) recheck() {
+	type peer struct {
+		certificate string
+		raft        bool
+	}
+
+	admitted := map[peer]bool{}
 	for _, c := range g.connections() {
-		if g.admit(c.state, c.raft()) != nil {
+		p := peer{string(c.state.PeerCertificates[0].Raw), c.raft()}
+		if admitted[p] {
+			continue
+		}
+
+		if g.admit(c.state, p.raft) == nil {
+			admitted[p] = true
+		} else {
 			c.Close()
 		}
 	}
