@@ -94,6 +94,7 @@ type Result struct {
 	Clients   status.Clients
 	Bases     status.Bases  // without the results of client_check
 	Blind     error         // why the poll has missed connections, probes or netfilter's rules; the problems stand
+	Idle      bool          // no packet has come lately, and nothing is in doubt, so the next poll may wait longer
 	Work      time.Duration // how long it took, without waiting for answers
 }
 
@@ -111,7 +112,8 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 	w.recall(f, noProbes)
 
 	var lookErr, sampleErr, probeErr error
-	if w.hasNews(f) {
+	hasNews := w.hasNews(f)
+	if hasNews {
 		w.syns, lookErr = f.look(w.source, time.Now(), w.syns)
 		f.readIncidents()
 		sampleErr = f.readSamples()
@@ -164,8 +166,26 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 		}
 	}
 
+	r.Idle = !hasNews && len(r.Problems) == 0 && !w.hasDoubts()
 	r.Work = work + time.Since(began)
 	return r, nil
+}
+
+// hasDoubts reports whether a probe has shown something that the next poll must confirm.
+func (w *Watch) hasDoubts() bool {
+	for _, h := range w.histories {
+		if h.failures > 0 {
+			return true
+		}
+	}
+
+	for _, h := range w.vips {
+		if h.hasWrongOwners() {
+			return true
+		}
+	}
+
+	return false
 }
 
 // incomplete returns the problem that err has kept a poll from seeing everything, or nil if err is nil.

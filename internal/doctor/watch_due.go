@@ -59,6 +59,9 @@ func dueServers(f *Facts) []*server {
 	return due[:min(len(due), max(probesPerPoll, len(f.servers)/pollsPerRound))]
 }
 
+// hasWrongOwners reports whether another host answers for a VIP of this director, or none for a VIP of its peer.
+func (h *vipHistory) hasWrongOwners() bool { return h.known && h.owned == (len(h.owners) > 0) }
+
 // dueVIPs returns the VIPs whose next probe is due. A VIP with the wrong owners is due at each poll
 // until that is reported.
 func (w *Watch) dueVIPs(f *Facts) []netip.Addr {
@@ -66,7 +69,7 @@ func (w *Watch) dueVIPs(f *Facts) []netip.Addr {
 		h := w.vips[vip]
 		_, probed := f.vipQuery(vip)
 
-		wrong := h.known && h.owned == (len(h.owners) > 0)
+		wrong := h.hasWrongOwners()
 		if !wrong {
 			h.rightAt = f.At
 		}

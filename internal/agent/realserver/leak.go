@@ -15,6 +15,7 @@ import (
 	"github.com/drover-lvs/drover/internal/datapath/pins"
 	"github.com/drover-lvs/drover/internal/lvs/firewall"
 	"github.com/drover-lvs/drover/internal/sys/rtnl"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 	"github.com/drover-lvs/drover/internal/text/shell"
 )
 
@@ -35,18 +36,30 @@ func sentences(leaks []Leak) (all []string) {
 }
 
 // A LeakFinder finds leaks. It keeps the firewall's ARP rules for a while, because reading them
-// runs a program. The zero value is ready to use, also concurrently.
+// runs a program. After a search without a leak it pauses, because each director asks each second. The zero value is ready to use, also concurrently.
 type LeakFinder struct {
 	mu    sync.Mutex // protects the fields below
 	rules firewall.ARPRules
 	read  time.Time
+
+	clean   []netip.Addr // the VIPs of the last search, if that found no leak
+	cleanAt time.Time
 }
 
 // Leaks returns the ways in which this machine exposes any of the VIPs by ARP, whether or not Drover set them up.
 func (f *LeakFinder) Leaks(vips []netip.Addr) ([]Leak, error) {
+	if f.wasClean(vips) {
+		return nil, nil
+	}
+
 	found, err := leaksDespite(nil, vips)
-	if err != nil || len(found) == 0 {
+	if err != nil {
 		return found, err
+	}
+
+	if len(found) == 0 {
+		f.noteClean(vips)
+		return nil, nil
 	}
 
 	if rules := f.arpRules(); len(rules) > 0 {
@@ -54,6 +67,21 @@ func (f *LeakFinder) Leaks(vips []netip.Addr) ([]Leak, error) {
 	}
 
 	return found, nil
+}
+
+func (f *LeakFinder) wasClean(vips []netip.Addr) bool {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	return slices.Equal(vips, f.clean) && !sleep.Elapsed(f.cleanAt, time.Now(), sleep.Slow)
+}
+
+func (f *LeakFinder) noteClean(vips []netip.Addr) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+
+	f.clean = slices.Clone(vips)
+	f.cleanAt = time.Now()
 }
 
 func (f *LeakFinder) arpRules() firewall.ARPRules {

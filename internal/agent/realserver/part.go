@@ -13,15 +13,19 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/drover-lvs/drover/internal/daemon"
+	"github.com/drover-lvs/drover/internal/sys/rtnl"
 	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // How often the part checks for drift. Neighbours learn a VIP from this machine as soon as ARP is no longer suppressed,
-// so that is checked often. Tunnels and other interfaces are less urgent, and cost more to check.
+// and the kernel does not report that. Tunnels and other interfaces are less urgent, and cost more to check.
 const (
-	quickCheckInterval = 500 * time.Millisecond
-	fullCheckInterval  = 5 * time.Second
+	quickCheckInterval = sleep.Slow
+	fullCheckInterval  = 2 * quickCheckInterval
 )
+
+// restoreDelay is the time from a VIP's removal to its repair. It lets a command such as ifdown finish.
+const restoreDelay = 100 * time.Millisecond
 
 // A part is the agent's real-server component. It applies the Config, and applies it again whenever something else
 // changes the host.
@@ -68,6 +72,9 @@ func (p *part) wake() {
 // Run keeps the host in line with the Config until ctx ends. It then leaves the VIPs and tunnels in place, so clients
 // are served without the agent.
 func (p *part) Run(ctx context.Context) error {
+	removals, _ := rtnl.Watch(rtnl.Address, func(c rtnl.Change) bool { return !c.Deleted }) // without it, the tick notices
+	defer removals.Close()
+
 	var rounds time.Time
 	for {
 		select {
@@ -76,6 +83,15 @@ func (p *part) Run(ctx context.Context) error {
 
 		case <-p.changed:
 			if err := p.up(); err != nil {
+				return err
+			}
+
+		case <-removals.Changed():
+			if sleep.For(ctx, restoreDelay) != nil {
+				return nil
+			}
+
+			if err := p.reconcile(false); err != nil {
 				return err
 			}
 

@@ -74,7 +74,12 @@ func (p *Part) Run(ctx context.Context) error {
 			p.changed()
 		}
 
-		pause = max(time.Until(sleep.Next(began, time.Second)), 10*(result.Work-facts.waited))
+		tick := time.Second
+		if result.Idle {
+			tick = sleep.Slow
+		}
+
+		pause = max(time.Until(sleep.Next(began, tick)), 10*(result.Work-facts.waited))
 	}
 
 	return nil

@@ -9,8 +9,9 @@ import (
 )
 
 const (
-	pollInterval = sleep.Quick     // for what the kernel sends no notice of, and for retries
-	fullInterval = 5 * time.Second // for new servers, and for a data path that another process has loaded
+	retryInterval = sleep.Quick      // after a check has failed or found a fault
+	pollInterval  = sleep.Slow       // for what the kernel sends no notice of
+	fullInterval  = 3 * pollInterval // for new servers, and for a data path that another process has loaded
 	// After a check, the part rests for restFactor times as long as that took, so that a storm of
 	// changes can't keep it busy.
 	restFactor = 10
@@ -43,10 +44,10 @@ func (p *Part) Run(ctx context.Context) error {
 			}
 		}
 
-		rest := min(max(restFactor*time.Since(begin), minRest), pollInterval)
+		rest := min(max(restFactor*time.Since(begin), minRest), retryInterval)
 		retry := failures > 0 || p.isFailing()
 		if retry {
-			rest = pollInterval
+			rest = retryInterval
 		}
 
 		select {

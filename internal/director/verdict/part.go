@@ -42,8 +42,8 @@ func (p *Part) Wake() {
 // Set does nothing, because this part has no settings in the configuration.
 func (*Part) Set(*config.Config) {}
 
-// Run takes a snapshot every second until ctx ends. Where snapshots are slow it takes fewer, at
-// least one in ten seconds.
+// Run takes a snapshot every two seconds until ctx ends, and every second while there is a problem. Where snapshots are
+// slow it takes fewer, at least one in ten seconds.
 func (p *Part) Run(ctx context.Context) error {
 	for interval := time.Second; ; {
 		select {
@@ -63,7 +63,12 @@ func (p *Part) Run(ctx context.Context) error {
 			p.host.Emit(e)
 		}
 
-		interval = sleep.Paced(time.Second, min(20*time.Since(began), longestInterval))
+		tick := time.Second
+		if len(s.Verdict.Problems) == 0 {
+			tick = sleep.Slow
+		}
+
+		interval = sleep.Paced(tick, min(20*time.Since(began), longestInterval))
 	}
 }
 

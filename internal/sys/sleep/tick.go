@@ -8,6 +8,9 @@ import (
 // Quick is the interval of all polls that run more than once a second. They share its ticks.
 const Quick = 400 * time.Millisecond
 
+// Slow is the interval of polls for rare faults that the kernel does not report, such as a changed sysctl.
+const Slow = 2 * time.Second
+
 // Next returns the first tick of an interval after t. Ticks are multiples of the interval on the
 // wall clock, so all polls of a process wake it together: waking costs more than most polls do.
 // Ticks of less than a second start anew each second.
