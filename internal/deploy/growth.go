@@ -15,8 +15,10 @@ const largeAside = 100
 const asideScript = `du -sm /var/backups/drover-* 2>/dev/null | sed 's/^/aside /'
 `
 
-// rotationScript prints a line if logrotate's timer does not run. An owner who wants all logs has masked it.
+// rotationScript prints a line if logrotate's timer does not run, and one if its last run has failed. An owner who wants all
+// logs has masked the timer.
 const rotationScript = `systemctl is-active --quiet logrotate.timer || [ "$(systemctl is-enabled logrotate.timer)" = masked ] || echo unrotated
+systemctl is-failed --quiet logrotate.service && echo rotation-failed
 `
 
 const onlyCopy = "Drover never deletes that, because it may be an only copy."
@@ -35,6 +37,11 @@ func (s *Status) addUnrotated(c *contact) {
 	if c.Has(site.Web) && c.facts.Applied.App != site.None {
 		addOnce(&s.Notices, "Nothing rotates the logs on "+c.Name+", so they can fill its disk: run drover deploy apply.")
 	}
+}
+
+// addFailedRotation adds a notice that logrotate has failed, as it does with a second rule for one log.
+func (s *Status) addFailedRotation(machine string) {
+	addOnce(&s.Notices, "logrotate has failed on "+machine+", so logs can fill its disk: see journalctl -u logrotate there.")
 }
 
 // addDatabaseGrowth adds a notice for what grows in a database server until the owner acts.

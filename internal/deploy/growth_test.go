@@ -1,6 +1,7 @@
 package deploy
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -45,5 +46,18 @@ func TestStatusNamesUnrotatedLogsOfItsOwnWebServers(t *testing.T) {
 	want := []string{"Nothing rotates the logs on rs13, so they can fill its disk: run drover deploy apply."}
 	if diff := cmp.Diff(want, s.Notices); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
+	}
+}
+
+func TestStatusNamesAFailedRotation(t *testing.T) {
+	v := session()
+	web := v.contacts[2]
+
+	var s Status
+	s.add(v.Site, web, "rotation-failed\n")
+
+	want := "logrotate has failed on " + web.Name + ", so logs can fill its disk: see journalctl -u logrotate there."
+	if !slices.Contains(s.Notices, want) {
+		t.Errorf("the notices are %q, want %q", s.Notices, want)
 	}
 }

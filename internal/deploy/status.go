@@ -186,6 +186,8 @@ func (s *Status) add(want site.Site, c *contact, answer string) {
 			s.addAside(c.Name, value)
 		case "unrotated":
 			s.addUnrotated(c)
+		case "rotation-failed":
+			s.addFailedRotation(c.Name)
 		case "problem":
 			s.problem("%s: %s", c.Name, value)
 		case "run":

@@ -129,6 +129,7 @@ func TestSoakDeployBadDay(t *testing.T) {
 }
 
 // expectUnrotatedLogsNamed checks that status names a timer of logrotate that is stopped, and not one that the owner has masked.
+// It also names a run that has failed.
 func expectUnrotatedLogsNamed(t *testing.T, s lamp.Site) {
 	run(t, s, "rs4", "systemctl stop logrotate.timer")
 	run(t, s, "rs5", "systemctl mask --now logrotate.timer")
@@ -138,6 +139,12 @@ func expectUnrotatedLogsNamed(t *testing.T, s lamp.Site) {
 	}
 
 	deploy(t, s, "drover deploy apply; [ $(drover deploy status | grep -c 'Nothing rotates') = 0 ]")
+
+	run(t, s, "rs4", "cp /etc/logrotate.d/apache2 /etc/logrotate.d/twice; ! systemctl start logrotate")
+	if status := deploy(t, s, "drover deploy status"); !strings.Contains(status, "logrotate has failed on rs4") {
+		t.Error("status must name the failed run of logrotate on rs4")
+	}
+	run(t, s, "rs4", "rm /etc/logrotate.d/twice; systemctl start logrotate")
 }
 
 // allowVault lets root on a machine log in to the vault.
