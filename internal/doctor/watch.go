@@ -94,18 +94,18 @@ type Result struct {
 	Clients   status.Clients
 	Bases     status.Bases  // without the results of client_check
 	Blind     error         // why the poll has missed connections, probes or netfilter's rules; the problems stand
-	Idle      bool          // no packet has come lately, and nothing is in doubt, so the next poll may wait longer
+	Interval  time.Duration // until the next poll: longer if no packet has come lately, and nothing is in doubt
 	Work      time.Duration // how long it took, without waiting for answers
 }
 
-// Poll returns the current problems. Call it about once a second; it waits up to four seconds for probes. If it
+// Poll returns the current problems. Call it again after the result's Interval; it waits up to four seconds for probes. If it
 // keeps failing, or keeps missing something, that becomes one of the problems, also beside an error.
 func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 	began := time.Now()
 	f, err := readFacts(ctx, w.source, w.readHost)
 	if err != nil {
 		f = &Facts{At: time.Now()}
-		return Result{Problems: w.lasting(f.At, f.incomplete(err))}, err
+		return Result{Problems: w.lasting(f.At, f.incomplete(err)), Interval: time.Second}, err
 	}
 
 	f.derive()
@@ -166,7 +166,11 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 		}
 	}
 
-	r.Idle = !hasNews && len(r.Problems) == 0 && !w.hasDoubts()
+	r.Interval = time.Second
+	if !hasNews && len(r.Problems) == 0 && !w.hasDoubts() {
+		r.Interval = sleep.Slow
+	}
+
 	r.Work = work + time.Since(began)
 	return r, nil
 }

@@ -93,7 +93,7 @@ func run(t *testing.T, w *Watch, s *site, traffic func(*site), d time.Duration, 
 		}
 
 		seen = append(seen, last...)
-		time.Sleep(time.Second - time.Since(began))
+		time.Sleep(result.Interval - time.Since(began))
 	}
 
 	slices.Sort(seen)

@@ -7,6 +7,10 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/drover-lvs/drover/internal/sys/sleep"
+	"github.com/drover-lvs/drover/test/must"
 )
 
 func TestLeaksHeedARPRules(t *testing.T) {
@@ -62,6 +66,35 @@ func TestLeaksOfLocalRoute(t *testing.T) {
 			t.Errorf("after %q: got %v and %v, want %d leaks", step.commands, leaks, err, step.leaks)
 		}
 	}
+}
+
+func TestLeakFinderPausesAfterACleanSearch(t *testing.T) {
+	inNewNamespace(t)
+
+	cmd := exec.Command("ip", "-batch", "-")
+	cmd.Stdin = strings.NewReader("link set lo up\nlink add eth0 up type veth\naddress add 192.0.2.11/24 dev eth0\naddress add 192.0.2.100/32 dev lo\n")
+	must.NoError(t, errors.Join(cmd.Run(), setAllARP("1")))
+
+	var finder LeakFinder
+	want := func(when string, n int, vips ...netip.Addr) {
+		t.Helper()
+		if leaks, err := finder.Leaks(vips); err != nil || len(leaks) != n {
+			t.Errorf("%s: got %v and %v, want %d leaks", when, leaks, err, n)
+		}
+	}
+
+	want("at first", 0, vip4)
+	must.NoError(t, setAllARP("0"))
+
+	finder.cleanAt = time.Now().Add(time.Hour) // however slow this machine is
+	want("in the pause", 0, vip4)
+	want("for other VIPs", 1, vip4, vip4.Next())
+
+	finder.cleanAt = time.Now().Add(-sleep.Slow)
+	want("after the pause", 1, vip4)
+
+	must.NoError(t, setAllARP("1"))
+	want("after the repair", 0, vip4)
 }
 
 func setAllARP(ignore string) error {

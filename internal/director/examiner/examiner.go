@@ -74,12 +74,7 @@ func (p *Part) Run(ctx context.Context) error {
 			p.changed()
 		}
 
-		tick := time.Second
-		if result.Idle {
-			tick = sleep.Slow
-		}
-
-		pause = max(time.Until(sleep.Next(began, tick)), 10*(result.Work-facts.waited))
+		pause = max(time.Until(sleep.Next(began, result.Interval)), 10*(result.Work-facts.waited))
 	}
 
 	return nil
