@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0x6507cf86
+	directorCRC = 0xc5d98dd1
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xe04188cf811e8359
+	directorSum = 0x42bec3c71d056193
 )

@@ -44,9 +44,14 @@ struct {
 	__type(value, __u32);
 } stages SEC(".maps"), stages_tc SEC(".maps"); /* Go; an array takes programs of one type */
 
+/* jump returns only if the stage is missing. The kernel makes a direct jump of a call that always has the same stage. The
+ * static form keeps the compiler from merging two such calls into one. */
 static __always_inline void jump(struct context *ctx, enum stage stage)
 {
-	bpf_tail_call(ctx, AT_TC ? &stages_tc : &stages, stage);
+	if (__builtin_constant_p(stage))
+		bpf_tail_call_static(ctx, AT_TC ? &stages_tc : &stages, stage);
+	else
+		bpf_tail_call(ctx, AT_TC ? &stages_tc : &stages, stage);
 }
 
 /* tail_call continues in another stage. It returns only if that stage is missing. */

@@ -20,7 +20,8 @@ static __always_inline int try_open(struct context *ctx, struct plain f, const s
 	if (READ(k->uses) & USES_MARKS)
 		return FULL_PATH;
 
-	if (unlikely(is_flooded(k))) {
+	/* A flood's first SYN sets overflow. Testing that first saves each ordinary SYN a lookup ahead of its prefetch. */
+	if (unlikely(READ(k->overflow)) && is_flooded(k)) {
 		prefetch_set(plain_hash(f, SOURCE));
 		jump(ctx, STAGE_FLOOD);
 		return FULL_PATH;
