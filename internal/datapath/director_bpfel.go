@@ -364,6 +364,11 @@ type directorDraw struct {
 	Random [2]uint32
 }
 
+type directorEntrances struct {
+	_     structs.HostLayout
+	Words [8]uint32
+}
+
 type directorEvent struct {
 	_      structs.HostLayout
 	Note   directorNote

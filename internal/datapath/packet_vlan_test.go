@@ -51,15 +51,15 @@ func addTrunk(t *testing.T, r *rig) *trunkScene {
 	s.flagDevice(t, trunkRow, deviceTX|deviceTakes)
 
 	s.vlans = vlanMaps{
-		entrances: map[uint32]uint32{
-			entranceKey(s.trunk, frontID): uint32(s.front),
-			entranceKey(s.trunk, backID):  uint32(s.back),
-		},
+		entrances: entranceRows{},
 		exits: map[uint32]uint64{
 			uint32(s.front): exitWord(trunkRow, pins.VLAN{ID: frontID, Priority: 5}),
 			uint32(s.back):  exitWord(trunkRow, pins.VLAN{ID: backID}),
 		},
 	}
+	s.vlans.entrances.add(s.trunk, frontID, s.front)
+	s.vlans.entrances.add(s.trunk, backID, s.back)
+
 	must.NoError(t, s.vlans.replace(&s.objects.directorMaps, vlanMaps{}))
 	return s
 }

@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xc5d98dd1
+	directorCRC = 0xd5310d41
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0x42bec3c71d056193
+	directorSum = 0xad1d6eacddbfd166
 )

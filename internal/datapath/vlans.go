@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"net"
+	"slices"
 	"sync/atomic"
 
 	"github.com/drover-lvs/drover/internal/datapath/attach"
@@ -18,11 +19,9 @@ const (
 
 // vlanMaps has the contents of the maps in which a trunk's XDP program finds its VLANs: see bpf/maps/vlan.h.
 type vlanMaps struct {
-	entrances map[uint32]uint32 // interface indexes, by entranceKey
+	entrances entranceRows
 	exits     map[uint32]uint64 // by interface index
 }
-
-func entranceKey(port int, id uint16) uint32 { return uint32(port)<<vlanIDBits | uint32(id) }
 
 // exitWord returns a union vlan_exit.
 func exitWord(trunkRow uint32, v pins.VLAN) uint64 {
@@ -31,7 +30,7 @@ func exitWord(trunkRow uint32, v pins.VLAN) uint64 {
 
 // desiredVLANs returns what the maps should have for these hooks. TC takes the frames that have no room in them.
 func desiredVLANs(m *directorMaps, devices *pins.Devices, hooks attach.Hooks) (vlanMaps, error) {
-	desired := vlanMaps{map[uint32]uint32{}, map[uint32]uint64{}}
+	desired := vlanMaps{entranceRows{}, map[uint32]uint64{}}
 	if len(hooks.Trunks()) == 0 {
 		return desired, nil
 	}
@@ -55,16 +54,14 @@ func desiredVLANs(m *directorMaps, devices *pins.Devices, hooks attach.Hooks) (v
 		}
 
 		for _, port := range devices.SeenByXDP(vlan.Trunk) {
-			if port < 1<<(32-vlanIDBits) && len(desired.entrances) < int(m.VlanEntrances.MaxEntries()) {
-				desired.entrances[entranceKey(port, vlan.ID)] = uint32(index)
-			}
+			desired.entrances.add(port, vlan.ID, index)
 		}
 	}
 	return desired, err
 }
 
 func readVLANs(m *directorMaps) (actual vlanMaps, err error) {
-	if actual.entrances, err = pins.ReadUint32Map(m.VlanEntrances); err != nil {
+	if actual.entrances, err = readEntrances(m.VlanEntrances); err != nil {
 		return actual, err
 	}
 
@@ -93,7 +90,7 @@ func compareVLANs(m *directorMaps, devices *pins.Devices, hooks attach.Hooks) (a
 }
 
 func (v vlanMaps) equal(other vlanMaps) bool {
-	return maps.Equal(v.entrances, other.entrances) && maps.Equal(v.exits, other.exits)
+	return maps.EqualFunc(v.entrances, other.entrances, slices.Equal) && maps.Equal(v.exits, other.exits)
 }
 
 // describeVLANs writes the trunks' VLANs to the BPF maps. Call it while each VLAN that enters or leaves the maps has
@@ -125,7 +122,7 @@ func (v vlanMaps) replace(m *directorMaps, old vlanMaps) (err error) {
 	for index, word := range v.exits {
 		atomic.StoreUint64(exits.at(index), word)
 	}
-	if err := pins.WriteUint32Map(m.VlanEntrances, v.entrances); err != nil {
+	if err := v.entrances.write(m.VlanEntrances); err != nil {
 		return err
 	}
 

@@ -69,11 +69,15 @@ static __always_inline bool push_tag(struct context *ctx, const struct tagged *h
 
 /* run_path returns the path's verdict. A tail call ends only the function that makes it, so this one returns to its caller.
  * Neither tool knows that: MERGE keeps the compiler from taking the verdict for a constant, and a global function the verifier. */
-__noinline int run_path(struct context *ctx, enum stage stage)
+__noinline int run_path(struct context *ctx, bool may_be_quick)
 {
 	int without_stages = XDP_PASS; /* the host stays reachable */
 
-	jump(ctx, stage);
+	if (may_be_quick)
+		jump(ctx, STAGE_ENTRY);
+	else
+		jump(ctx, STAGE_FULL);
+
 	MERGE(without_stages);
 	return without_stages;
 }
@@ -145,8 +149,7 @@ int drover_xdp_vlan(struct context *ctx)
 	struct tagged *frame = (void *)(long)ctx->data;
 	__u32 *current = current_vlan();
 	struct tagged head;
-	enum stage stage;
-	__u32 *entrance;
+	bool is_own;
 	__u32 vlan;
 	int verdict;
 
@@ -155,20 +158,20 @@ int drover_xdp_vlan(struct context *ctx)
 	if (frame->tpid != bpf_htons(ETH_P_8021Q) || is_handed_over(frame))
 		return leave_alone(ctx);
 
-	entrance = vlan_entrance(ingress_ifindex_of(ctx), bpf_ntohs(frame->tci));
-	if (!entrance)
+	vlan = vlan_entrance(ingress_ifindex_of(ctx), bpf_ntohs(frame->tci));
+	MERGE(vlan);
+	if (!vlan)
 		return XDP_PASS;
 
 	/* The short path caches its check of the MAC by port, and the VLANs of a port may have different MACs. */
-	vlan = READ(*entrance);
-	stage = is_own_mac(ctx, vlan, mac_word((void *)frame)) ? STAGE_ENTRY : STAGE_FULL;
+	is_own = is_own_mac(ctx, vlan, mac_word((void *)frame));
 
 	head = *frame;
 	if (!pop_tag(ctx, &head))
 		return drop(OUTCOME_DROP_RESIZE);
 
 	*current = vlan;
-	verdict = run_path(ctx, stage);
+	verdict = run_path(ctx, is_own);
 	*current = 0;
 
 	return verdict == XDP_PASS ? tag_again(ctx, vlan, head.tci) : verdict;

@@ -4,13 +4,23 @@
 
 #include "maps/maps.h"
 
-/* The VLANs whose frames XDP takes, each once for every port of its trunk. */
+#define ROW_ENTRANCES 8
+#define PORT_STRIDE 521 /* spreads the ports that carry the same VLANs over the rows */
+_Static_assert(MAX_INGRESS == 1 << VLAN_ID_BITS, "an entrance has no room for its interface");
+
+/* The VLANs whose frames XDP takes, each once for every port of its trunk. A word is 0, or the port's index * MAX_INGRESS +
+ * the VLAN's interface index. A port has at most one word in a row, so row and port imply the VLAN's ID. */
+struct entrances {
+	__u32 words[ROW_ENTRANCES];
+};
+
+/* An array, because the kernel inlines its lookups. A hash map would cost each frame several calls. */
 struct {
-	__uint(type, BPF_MAP_TYPE_HASH);
-	__uint(map_flags, BPF_F_NO_PREALLOC);
-	__uint(max_entries, 4 * MAX_INGRESS);
-	__type(key, __u32);   /* the port's index << VLAN_ID_BITS | the VLAN's ID */
-	__type(value, __u32); /* the VLAN's interface index */
+	__uint(type, BPF_MAP_TYPE_ARRAY);
+	__uint(map_flags, BPF_F_MMAPABLE);
+	__uint(max_entries, 1 << VLAN_ID_BITS);
+	__type(key, __u32); /* see vlan_entrance */
+	__type(value, struct entrances);
 } vlan_entrances SEC(".maps"); /* Go */
 
 /* How XDP sends by a VLAN. It is one word, so a packet never sees half of a change. */
@@ -38,11 +48,20 @@ struct {
 	__type(value, __u32);
 } current_vlans SEC(".maps"); /* programs */
 
-static __always_inline __u32 *vlan_entrance(__u32 port, __u16 tci)
+/* vlan_entrance returns the interface index of the VLAN that a tag names on a port, or 0 if XDP does not take its frames. */
+static __always_inline __u32 vlan_entrance(__u32 port, __u16 tci)
 {
-	__u32 key = port << VLAN_ID_BITS | (tci & VLAN_ID);
+	__u32 number = (port * PORT_STRIDE + tci) & VLAN_ID;
+	struct entrances *row = bpf_map_lookup_elem(&vlan_entrances, &number);
 
-	return key >> VLAN_ID_BITS == port ? bpf_map_lookup_elem(&vlan_entrances, &key) : NULL;
+	for (int i = 0; row && i < ROW_ENTRANCES; i++) {
+		__u32 word = READ(row->words[i]);
+
+		if (word / MAX_INGRESS == port)
+			return word % MAX_INGRESS;
+	}
+
+	return 0;
 }
 
 static __always_inline union vlan_exit vlan_exit(__u32 ifindex)
