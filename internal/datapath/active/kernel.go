@@ -26,6 +26,9 @@ func (p kernelPath) load(o datapath.Options) (*datapath.Loaded, error) {
 	if o.Connections != 0 || o.Hook != "" {
 		loaded.Warnings = []string{"ip_vs has no hooks and no limit on connections: --hook and --connections have no effect"}
 	}
+	if o.VLANXDP != nil && *o.VLANXDP {
+		loaded.Warnings = append(loaded.Warnings, "ip_vs does not use XDP: --vlan-xdp and vlan_xdp have no effect")
+	}
 
 	t, err := p.open(true)
 	if err != nil {
