@@ -16,27 +16,41 @@ import (
 
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/internal/text/shell"
 	"github.com/drover-lvs/drover/test/bench/rounds"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/release"
 )
 
-// TestBenchIdle measures what README's site costs while it has no visitor.
+// TestBenchIdle measures what README's site costs while it has no visitor, beside a site of 0.4.0 at the same time.
 func TestBenchIdle(t *testing.T) {
 	options, err := rounds.FromEnvironment(1)
 	must.NoError(t, err)
+	commands := twoCommands("--app wordpress", 3)
+
+	old := release.Program(t, release.V040)
+	base := bareMachines(t, "base", 3, releaseFor(lab.Apache), true)
+	defer logsOnFailure(t, base)
+	copyFolder(t, base, lab.Client, old)
+	deploy(t, base, "PATH="+shell.Quote(filepath.Dir(old))+":$PATH\n"+commands)
+	expectText(t, run(t, base, "rs3", "drover version"), `0\.4\.0`)
+
 	s := bareMachines(t, "idle", 3, releaseFor(lab.Apache), true)
 	defer logsOnFailure(t, s)
-	deploy(t, s, twoCommands("--app wordpress", 3))
+	deploy(t, s, commands)
+
 	span := time.Duration(options.Scale(60)) * time.Second
-	time.Sleep(span) // the site settles
-	printProcesses(t, s, "An idle site's processes", span)
+	time.Sleep(span) // the sites settle
+	printProcesses(t, s, base, "An idle site's processes", span)
 	printQueries(t, s, span/3)
 
-	for _, node := range lab.Servers[:2] { // the directors
-		run(t, s, node, `sed -Ei 's/(delay_loop) .*/\1 3600/; s/(advert_int) .*/\1 40/' /etc/keepalived/keepalived.conf; systemctl reload drover`)
+	for _, site := range []lamp.Site{s, base} {
+		for _, node := range lab.Servers[:2] { // the directors
+			run(t, site, node, `sed -Ei 's/(delay_loop) .*/\1 3600/; s/(advert_int) .*/\1 40/' /etc/keepalived/keepalived.conf; systemctl reload drover`)
+		}
 	}
 	time.Sleep(span / 6)
-	printProcesses(t, s, "The same without health checks and adverts", span)
+	printProcesses(t, s, base, "The same without health checks and adverts", span)
 }
 
 // A cost is what a process has used since its start.
@@ -45,31 +59,52 @@ type cost struct {
 	wakeUps int
 }
 
-func printProcesses(t *testing.T, s lamp.Site, title string, span time.Duration) {
+// allProcesses is the name of the sum of a machine's processes.
+const allProcesses = "in all"
+
+// startCounting returns a function that returns what each process has used since, by machine.
+func startCounting(t *testing.T, s lamp.Site) func() map[string]map[string]cost {
 	before := map[string]map[string]cost{}
 	for _, node := range lab.Servers {
 		before[node] = costs(t, s, node)
 	}
 
+	return func() map[string]map[string]cost {
+		used := map[string]map[string]cost{}
+		for _, node := range lab.Servers {
+			used[node] = map[string]cost{}
+
+			var all cost
+			for name, after := range costs(t, s, node) {
+				c := cost{after.cpu - before[node][name].cpu, after.wakeUps - before[node][name].wakeUps}
+				used[node][name] = c
+				all = cost{all.cpu + c.cpu, all.wakeUps + c.wakeUps}
+			}
+
+			used[node][allProcesses] = all
+		}
+
+		return used
+	}
+}
+
+func printProcesses(t *testing.T, s, base lamp.Site, title string, span time.Duration) {
+	count := startCounting(t, s)
+	countBase := startCounting(t, base)
 	time.Sleep(span)
-	table := rounds.Table{Title: title, Columns: []string{"machine", "process", "% of a core", "wake-ups/s"}}
+	used := count()
+	usedByBase := countBase()
+
+	table := rounds.Table{Title: title, Columns: []string{"machine", "process", "% of a core", "0.4.0's", "wake-ups/s"}}
 	for _, node := range lab.Servers {
-		row := func(name string, c cost) {
-			cpu := 100 * c.cpu.Seconds() / span.Seconds()
-			wakeUps := float64(c.wakeUps) / span.Seconds()
-			record := map[string]any{"machine": node, "process": name, "cpu_percent": cpu, "wake_ups_per_second": wakeUps}
-			table.Row(record, node, name, fmt.Sprintf("%.2f", cpu), fmt.Sprintf("%.0f", wakeUps))
-		}
+		for _, name := range slices.Sorted(maps.Keys(used[node])) {
+			cpu := 100 * used[node][name].cpu.Seconds() / span.Seconds()
+			baseCPU := 100 * usedByBase[node][name].cpu.Seconds() / span.Seconds()
+			wakeUps := float64(used[node][name].wakeUps) / span.Seconds()
 
-		var all cost
-		after := costs(t, s, node)
-		for _, name := range slices.Sorted(maps.Keys(after)) {
-			used := cost{after[name].cpu - before[node][name].cpu, after[name].wakeUps - before[node][name].wakeUps}
-			row(name, used)
-			all = cost{all.cpu + used.cpu, all.wakeUps + used.wakeUps}
+			record := map[string]any{"machine": node, "process": name, "cpu_percent": cpu, "base_cpu_percent": baseCPU, "wake_ups_per_second": wakeUps}
+			table.Row(record, node, name, fmt.Sprintf("%.2f", cpu), fmt.Sprintf("%.2f", baseCPU), fmt.Sprintf("%.0f", wakeUps))
 		}
-
-		row("all", all)
 	}
 
 	must.NoError(t, table.Print(os.Stdout))

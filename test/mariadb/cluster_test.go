@@ -25,9 +25,13 @@ type autoSite struct {
 
 // newAutoSite turns failover auto on for a running site, as the guide does. more goes into the mariadb block.
 func newAutoSite(t *testing.T, servers int, more string) *autoSite {
-	s := &autoSite{site: newSite(t, options{servers: servers}), machines: map[*node]*faults.Machine{}}
+	return newAutoSiteWith(t, options{servers: servers}, more)
+}
+
+func newAutoSiteWith(t *testing.T, o options, more string) *autoSite {
+	s := &autoSite{site: newSite(t, o), machines: map[*node]*faults.Machine{}}
 	port, _ := s.lab.Topology.Port(lab.Director, "front")
-	d := &node{site: s.site, program: "drover", name: "lb", host: lab.Director, addr: port.Addrs[0].Addr(), dir: filepath.Join(s.folder, "lb")}
+	d := &node{site: s.site, program: s.nodes[0].program, name: "lb", host: lab.Director, addr: port.Addrs[0].Addr(), dir: filepath.Join(s.folder, "lb")}
 	s.director = d
 	s.must(os.Mkdir(d.dir, 0o700))
 	d.write("drover.conf", "cluster {\n}\n")

@@ -1,6 +1,6 @@
 //go:build bench
 
-// Package idle measures what a director costs while no client comes, beside keepalived.
+// Package idle measures what a director costs while no client comes, beside keepalived and the last release.
 package idle
 
 import (
@@ -10,13 +10,19 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
+	"github.com/drover-lvs/drover/test/bench/rounds"
 	"github.com/drover-lvs/drover/test/links"
 	"github.com/drover-lvs/drover/test/must"
+	"github.com/drover-lvs/drover/test/release"
 )
 
 const (
@@ -24,63 +30,120 @@ const (
 	service  = "virtual_server 192.0.2.100 80 {\ndelay_loop 1\nlb_kind DR\nprotocol TCP\nreal_server 192.0.2.12 80 {\n%s}\n}\n"
 )
 
-// TestBench prints the wake-ups and the CPU time of a MASTER with one VIP and one service. The rows differ by what is
-// configured. keepalived runs only the file's VRRP, so that the kernel needs no ip_vs.
-func TestBench(t *testing.T) {
-	drover := []string{cmp.Or(os.Getenv("DROVER"), "drover"), "director", "-l"}
-	fmt.Printf("%-28s %-11s %12s %22s\n", "idle", "", "wake-ups/s", "CPU ms/min (3 runs)")
+// timerSlack is TimerSlackNSec of deploy/systemd/drover.service. The unit of 0.4.0 has none.
+const timerSlack = time.Millisecond
 
-	for _, row := range []struct {
-		name, file string
-		peer       bool
-	}{
-		{"an advert each second", fmt.Sprintf(instance+service, 1, ""), true},
-		{"an advert each 0.1 s", fmt.Sprintf(instance+service, 0.1, ""), true},
-		{"also a TCP_CHECK each second", fmt.Sprintf(instance+service, 1, "TCP_CHECK {\n}\n"), false},
-		{"no VRRP", fmt.Sprintf("static_ipaddress {\n192.0.2.100 dev e0\n}\n"+service, ""), false},
-	} {
-		measure(t, row.name, row.file, drover)
-		if row.peer {
-			measure(t, row.name, row.file, []string{"keepalived", "-nlGP", "-r", filepath.Join(t.TempDir(), "vrrp.pid")})
-		}
-	}
+// A contender is a program that can be the director.
+type contender struct {
+	name    string
+	command []string
+	slack   time.Duration
 }
 
-func measure(t *testing.T, name, text string, command []string) {
-	t.Run(name, func(t *testing.T) {
-		links.Enter(t)
-		links.PrivateRun(t)
+// A director is a running contender, with its cost in each run.
+type director struct {
+	name         string
+	pid          int
+	addresses    func() []string
+	wakeUps, cpu rounds.Values // a second, and in ms a minute
+}
+
+// TestBench prints the wake-ups and the CPU time of a MASTER with one VIP and one service, beside 0.4.0 at the same time.
+// The rows differ by what is configured. keepalived runs only the file's VRRP, so that the kernel needs no ip_vs.
+func TestBench(t *testing.T) {
+	options := must.Get(rounds.FromEnvironment(3))
+	drovers := []contender{
+		{name: "0.4.0", command: []string{release.Program(t, release.V040), "director", "-l"}},
+		{name: "Drover", command: []string{cmp.Or(os.Getenv("DROVER"), "drover"), "director", "-l"}, slack: timerSlack},
+	}
+	all := append(slices.Clone(drovers),
+		contender{name: "keepalived", command: []string{"keepalived", "-nlGP", "-r", filepath.Join(t.TempDir(), "vrrp.pid")}})
+
+	table := rounds.Table{Title: "An idle director", Columns: []string{"case", "program", "wake-ups/s", "CPU ms/min", "times 0.4.0"}}
+	for _, row := range []struct {
+		name, file string
+		contenders []contender
+	}{
+		{"advert 1 s", fmt.Sprintf(instance+service, 1, ""), all},
+		{"advert 0.1 s", fmt.Sprintf(instance+service, 0.1, ""), all},
+		{"and TCP_CHECK", fmt.Sprintf(instance+service, 1, "TCP_CHECK {\n}\n"), drovers},
+		{"no VRRP", fmt.Sprintf("static_ipaddress {\n192.0.2.100 dev e0\n}\n"+service, ""), drovers},
+	} {
+		if !options.Chosen(row.name) {
+			continue
+		}
+
+		t.Run(row.name, func(t *testing.T) {
+			directors := measure(t, row.contenders, row.file, options.Rounds)
+			for _, d := range directors {
+				ratio := d.cpu.Over(directors[0].cpu)
+				table.Row(map[string]any{"case": row.name, "program": d.name, "wake_ups_per_second": d.wakeUps, "cpu_ms_per_minute": d.cpu},
+					row.name, d.name, fmt.Sprintf("%.0f", d.wakeUps.Median()), d.cpu.Text(0), ratio.Text(2))
+			}
+		})
+	}
+
+	must.NoError(t, table.Print(os.Stdout))
+}
+
+// measure runs the contenders at the same time, each on a host of its own.
+func measure(t *testing.T, contenders []contender, file string, runs int) (directors []*director) {
+	links.Enter(t)
+	for _, c := range contenders {
+		directors = append(directors, c.start(t, file))
+	}
+
+	time.Sleep(20 * time.Second) // past the start, the gratuitous ARPs and the first probes
+	for _, d := range directors {
+		if addresses := strings.Join(d.addresses(), " "); !strings.Contains(addresses, "192.0.2.100") {
+			t.Fatalf("the host of %s has no VIP: %s", d.name, addresses)
+		}
+	}
+
+	var group sync.WaitGroup
+	for _, d := range directors {
+		group.Go(func() { d.measure(runs) })
+	}
+	group.Wait()
+
+	return directors
+}
+
+func (c contender) start(t *testing.T, text string) *director {
+	folder := t.TempDir()
+	file := filepath.Join(folder, "keepalived.conf")
+	must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+	links.PrivateRun(t)
+
+	cmd := exec.CommandContext(t.Context(), c.command[0], slices.Concat(c.command[1:], []string{"-f", file, "-p", folder + "/pid"})...)
+	cmd.Env = append(os.Environ(), "STATE_DIRECTORY="+folder)
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+
+	onHost := links.Other(t)
+	onHost(func() {
 		addServer(t)
-
-		folder := t.TempDir()
-		file := filepath.Join(folder, "keepalived.conf")
-		must.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-
-		cmd := exec.CommandContext(t.Context(), command[0], append(command[1:], "-f", file, "-p", folder+"/pid")...)
-		cmd.Env = append(os.Environ(), "STATE_DIRECTORY="+folder)
-		cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+		must.NoError(t, unix.Prctl(unix.PR_SET_TIMERSLACK, uintptr(c.slack), 0, 0, 0)) // the process inherits it; 0 is the default
 		must.NoError(t, cmd.Start())
-		t.Cleanup(func() { _ = cmd.Wait() }) // the signal ends it
-
-		time.Sleep(20 * time.Second) // past the start, the gratuitous ARPs and the first probes
-		if addresses := strings.Join(links.Addresses(t), " "); !strings.Contains(addresses, "192.0.2.100") {
-			t.Fatalf("the host has no VIP: %s", addresses)
-		}
-
-		const runs, span = 3, 10 * time.Second
-		var wakeUps int
-		var cpu string
-		for range runs {
-			wakeUpsBefore, cpuBefore := usage(cmd.Process.Pid)
-			time.Sleep(span)
-			wakeUpsAfter, cpuAfter := usage(cmd.Process.Pid)
-			wakeUps += wakeUpsAfter - wakeUpsBefore
-			cpu += fmt.Sprintf(" %6d", ((cpuAfter - cpuBefore) * (time.Minute / span)).Milliseconds())
-		}
-
-		fmt.Printf("%-28s %-11.11s %12.0f %22s\n",
-			name, filepath.Base(command[0]), float64(wakeUps)/(runs*span).Seconds(), cpu)
 	})
+	t.Cleanup(func() { _ = cmd.Wait() }) // the signal ends it
+
+	return &director{name: c.name, pid: cmd.Process.Pid, addresses: func() (addresses []string) {
+		onHost(func() { addresses = links.Addresses(t) })
+		return addresses
+	}}
+}
+
+func (d *director) measure(runs int) {
+	const span = 10 * time.Second
+
+	for range runs {
+		wakeUpsBefore, cpuBefore := usage(d.pid)
+		time.Sleep(span)
+		wakeUps, cpu := usage(d.pid)
+
+		d.wakeUps = append(d.wakeUps, float64(wakeUps-wakeUpsBefore)/span.Seconds())
+		d.cpu = append(d.cpu, 1000*(cpu-cpuBefore).Seconds()/span.Minutes())
+	}
 }
 
 // addServer adds a real server for DR behind e0.
