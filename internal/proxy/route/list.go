@@ -1,7 +1,6 @@
 package route
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/drover-lvs/drover/internal/text/prefilter"
@@ -10,15 +9,24 @@ import (
 // longList is the number of patterns from which a list gets a filter, even if each of them is quick.
 const longList = 16
 
+// filterCost is what the filter costs for a byte of text that is not ASCII, as a multiple of a glob such as *bot*. A
+// regular expression costs more.
+const filterCost = 8
+
 // A patternList is searched for the first pattern that matches. A list of robots has hundreds.
 type patternList struct {
 	all    []pattern
-	scans  bool              // a pattern is tried at each offset of a text
+	scans  bool              // the patterns cost more for each byte of a text than the filter does
 	filter *prefilter.Filter // nil if trying each pattern is always quicker
 }
 
 func newPatternList(patterns []pattern) patternList {
-	l := patternList{all: patterns, scans: slices.ContainsFunc(patterns, pattern.scans)}
+	cost := 0
+	for _, p := range patterns {
+		cost += p.scanCost()
+	}
+
+	l := patternList{all: patterns, scans: cost >= filterCost}
 	if !l.scans && len(patterns) < longList {
 		return l
 	}
@@ -55,6 +63,18 @@ func (l *patternList) match(text string) bool {
 }
 
 func (l *patternList) isEmpty() bool { return len(l.all) == 0 }
+
+// scanCost returns what the pattern costs for each byte of a text, in the unit of filterCost.
+func (p pattern) scanCost() int {
+	switch {
+	case !p.scans():
+		return 0
+	case p.regex == nil:
+		return 1
+	default:
+		return filterCost
+	}
+}
 
 // scans reports whether the pattern is tried at each offset of any text, as *bot* is, and as *.php is not.
 func (p pattern) scans() bool {

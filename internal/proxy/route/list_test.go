@@ -38,7 +38,8 @@ func TestListsSkipPatternsThatCannotMatch(t *testing.T) {
 		copies     int
 		wantTried  int
 	}{
-		{"a glob that scans", "*a*robot*b", false, 1, 0},
+		{"a few globs that scan", "*a*robot*b", false, filterCost - 1, filterCost - 1},
+		{"more of them", "*a*robot*b", false, filterCost, 0},
 		{"a suffix", "*robot", false, 1, 1},
 		{"a short list", "/a/*/robot/*", false, longList - 1, longList - 1},
 		{"a long list", "/a/*/robot/*", false, longList, 0},
