@@ -90,7 +90,7 @@ var droverRows = keyword.Table[Builder]{
 		func(b *Builder, s *syntax.Statement) {
 			drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)
 		}),
-	parse.Row("vlan_xdp", "the data path uses XDP on cards with VLANs, and stops them from stripping tags",
+	parse.Row("vlan_xdp", "a data path that the director loads uses XDP on cards with VLANs",
 		turnsOn(func(d *Drover) *bool { return &d.VLANXDP })),
 }
 
