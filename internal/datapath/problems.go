@@ -35,6 +35,10 @@ func (s *Status) Problems() []string {
 		found = append(found, lroProblem(name))
 	}
 
+	for _, name := range s.KeepTags {
+		found = append(found, tagProblem(name))
+	}
+
 	for _, i := range s.NeedTC {
 		found = append(found, i.Name+" needs TC, because "+i.Why+": run drover datapath load")
 	}
@@ -54,6 +58,11 @@ func (s *Status) Problems() []string {
 
 func lroProblem(card string) string {
 	return card + " has LRO on, which makes packets too big to forward: run drover datapath load, which may reset its link"
+}
+
+func tagProblem(vlan string) string {
+	return vlan + " keeps VLAN tags in its frames, so they are not balanced: run " +
+		sh.Quote("ip", "link", "set", vlan, "type", "vlan", "reorder_hdr", "on")
 }
 
 func downAmong(interfaces []Interface) (names []string) {

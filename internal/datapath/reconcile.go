@@ -13,6 +13,7 @@ import (
 // Health is the result of bringing the data path in line with its host: what was repaired, and what is still wrong.
 type Health struct {
 	Hookless bool // the data path needs no hooks or sysctls
+	VLANXDP  bool // it was asked for XDP on cards with VLANs
 
 	Attached   []Interface // interfaces that got a hook, or got it back
 	SetSysctls bool        // sysctls were set again
@@ -21,6 +22,7 @@ type Health struct {
 	Unhooked   map[string]error // interfaces that should have a hook and can't get it
 	Missing    []string         // interfaces that should have a hook and don't exist
 	LRO        []string         // cards that have LRO on
+	KeepTags   []string         // VLANs with reorder_hdr off
 	NoNAT      bool             // NAT servers reply on an interface in Unhooked
 	Sysctls    error            // why the sysctls can't be set
 	NoNextHops bool             // one of those is needed to find next hops
@@ -41,6 +43,10 @@ func (h *Health) Problems() []string {
 
 	for _, name := range h.LRO {
 		lines = append(lines, lroProblem(name))
+	}
+
+	for _, name := range h.KeepTags {
+		lines = append(lines, tagProblem(name))
 	}
 
 	if h.Sysctls != nil {
@@ -128,6 +134,8 @@ func (s *survey) health() *Health {
 		Unhooked:     s.Unhooked,
 		Missing:      s.Missing(),
 		LRO:          s.CardsWithLRO(),
+		KeepTags:     s.KeepingTags(),
+		VLANXDP:      s.VLANXDP(),
 		NoNAT:        s.NoNAT,
 		NoRouteDrops: s.noRouteDrops,
 		hooks:        s.Desired,

@@ -26,6 +26,7 @@ type Status struct {
 	Missing     []string        `json:"missing,omitempty"`     // the names of the deleted interfaces
 	Excess      []string        `json:"excess,omitempty"`      // interfaces without a hook, because too many have one
 	LRO         []string        `json:"lro,omitempty"`         // cards that have LRO on
+	KeepTags    []string        `json:"keep_tags,omitempty"`   // VLANs with reorder_hdr off
 	NeedTC      []Interface     `json:"need_tc,omitempty"`     // interfaces that use XDP and no longer suit it
 	OtherVLANs  []string        `json:"other_vlans,omitempty"` // on attached interfaces, but not attached themselves
 	VLANXDP     bool            `json:"vlan_xdp,omitempty"`    // the user has asked for XDP on cards with VLANs

@@ -28,6 +28,7 @@ func (f folder) addInterfaces(s *Status) error {
 	s.Missing = hooks.Missing
 	s.Excess = hooks.Excess
 	s.LRO = hooks.LRO
+	s.KeepTags = hooks.KeepTags
 	s.NeedTC = hooks.NeedTC
 	s.OtherVLANs = hooks.OtherVLANs
 	s.VLANXDP = hooks.VLANXDP

@@ -217,9 +217,9 @@ To give eth1 XDP, which may reset its link
 
 func TestAdviceQuotesNames(t *testing.T) {
 	var text strings.Builder
-	s := datapath.Status{Down: []string{"x;y"}, OtherVLANs: []string{"v;7"}}
+	s := datapath.Status{Down: []string{"x;y"}, OtherVLANs: []string{"v;7"}, KeepTags: []string{"v;8"}}
 	must.NoError(t, printShortStatus(&ui.Printer{Out: &text}, &s))
-	clitest.Contains(t, text.String(), "ip link set 'x;y' up", "load -i 'v;7'")
+	clitest.Contains(t, text.String(), "ip link set 'x;y' up", "load -i 'v;7'", "'v;8' type vlan")
 }
 
 // TestLongLinesOfInterfaces: a terminal gets 80 columns, and a script gets each row on one line.

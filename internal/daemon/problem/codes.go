@@ -17,6 +17,8 @@ const (
 	NoDefaultRoute status.Code = "no_default_route"
 	DeviceDeleted  status.Code = "interface_deleted"
 	LROIsOn        status.Code = "lro_on"
+	VLANKeepsTags  status.Code = "vlan_keeps_tags"
+	VLANXDPIsOff   status.Code = "vlan_xdp_off"
 	SetupFailed    status.Code = "setup_failed"
 	LeftOut        status.Code = "left_out"
 	ReloadRefused  status.Code = "reload_refused"

@@ -29,6 +29,14 @@ var drainNotices = []Kind{
 
 var setupNotices = []Kind{
 	{
+		VLANXDPIsOff, status.Notice, AnyDirector,
+		Text{
+			"vlan_xdp is not in force", "the data path was loaded without it",
+			`run "drover datapath load --vlan-xdp" on $director, which may reset the link`,
+		},
+		Text{"vlan_xdp 尚未生效", "数据面加载时没有这个设置", `请在 $director 上运行 "drover datapath load --vlan-xdp"，链路可能会重置`},
+	},
+	{
 		status.SettingsDrifted, status.Notice, Agent,
 		Text{"The agent of $machine had to repair its settings", "$reason", "find what changes them"},
 		Text{"$machine 的 agent 修复了被改动的设置", "$reason", "请查明是什么改动了这些设置"},

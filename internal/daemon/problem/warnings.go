@@ -27,6 +27,14 @@ var hostWarnings = []Kind{
 		Text{"$interface 开启了 LRO", "它合并出的报文过大，无法转发", `请在 $director 上运行 "drover datapath load"，链路可能会重置`},
 	},
 	{
+		VLANKeepsTags, status.Warning, AnyDirector,
+		Text{
+			"$interface keeps VLAN tags in its frames", "they are not balanced",
+			`run "ip link set $interface type vlan reorder_hdr on" on $director`,
+		},
+		Text{"$interface 把 VLAN 标签留在帧里", "这些帧不会被调度", `请在 $director 上运行 "ip link set $interface type vlan reorder_hdr on"`},
+	},
+	{
 		ServerNeeded, status.Warning, Here,
 		Text{"$server asks to be drained, but stays in $service", "the pool can't spare it", "bring another server back before it stops"},
 		Text{"$server 请求排空，但仍留在 $service 中", "服务器池不能没有它", "请在它停机前恢复另一台服务器"},

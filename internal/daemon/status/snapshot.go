@@ -81,6 +81,10 @@ type Hooks struct {
 	Missing []string `json:"missing,omitempty"` // the names of the deleted interfaces
 	Error   string   `json:"error,omitempty"`   // why the data path does not work on any interface
 	LRO     []string `json:"lro,omitempty"`     // cards that have LRO on
+	// VLANs with reorder_hdr off
+	KeepTags []string `json:"keep_tags,omitempty"`
+	// the configuration has vlan_xdp, and the data path was loaded without it
+	VLANXDPIsOff bool `json:"vlan_xdp_off,omitempty"`
 	// the address families whose NAT replies are dropped, because this host has no default route
 	NoDefaultRoute []string `json:"no_default_route,omitempty"`
 }

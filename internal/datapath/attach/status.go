@@ -14,6 +14,7 @@ type Status struct {
 	Missing    []string         // interfaces that should have a hook and don't exist
 	Excess     []string         // interfaces without a hook, because too many have one
 	LRO        []string         // cards that have LRO on
+	KeepTags   []string         // VLANs with reorder_hdr off
 	NeedTC     []pins.Interface // interfaces that use XDP and no longer suit it
 	OtherVLANs []string         // VLANs on attached interfaces that are not attached themselves
 	VLANXDP    bool             // the user has asked for XDP on trunks
@@ -53,6 +54,7 @@ func addInterfaces(f pins.Folder, s *Status) error {
 	s.VLANXDP = r.VLANXDP
 	s.Missing = r.missing(devices)
 	s.LRO = namesWithLRO(devices, attached)
+	s.KeepTags = attached.keepingTags(devices)
 	s.addUnattached(r, attached, devices)
 
 	if err := addAdvice(f, s.Interfaces, attached, devices); err != nil {

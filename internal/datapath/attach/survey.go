@@ -114,6 +114,12 @@ func (s *Survey) Missing() []string { return s.roster.missing(s.Devices) }
 // CardsWithLRO returns the names of the cards that merge packets for the desired interfaces.
 func (s *Survey) CardsWithLRO() []string { return namesWithLRO(s.Devices, s.Desired) }
 
+// KeepingTags returns the names of the desired interfaces that are VLANs with reorder_hdr off.
+func (s *Survey) KeepingTags() []string { return s.Desired.keepingTags(s.Devices) }
+
+// VLANXDP reports whether the user has asked for XDP on trunks.
+func (s *Survey) VLANXDP() bool { return s.roster.VLANXDP }
+
 // TurnOffOffloads turns LRO off below the interfaces that are about to get a hook, and the stripping of tags below those that
 // are about to read tags. Other interfaces keep both: an upgrade, which leaves LRO on, must lead to no reset.
 func (s *Survey) TurnOffOffloads() (warnings []string) {

@@ -24,6 +24,18 @@ func (h Hooks) SendsByXDP(index int, devices *pins.Devices) bool {
 	return isVLAN && h[vlan.Trunk].ReadsTags() && h[index] != pins.AskedForTC && index < MaxIngress
 }
 
+// keepingTags returns the sorted names of the VLANs that have a hook, and keep their tags in the frames.
+func (h Hooks) keepingTags(devices *pins.Devices) (names []string) {
+	for index := range h {
+		if devices.KeepsTags(index) {
+			names = append(names, devices.ByIndex[index].Attrs().Name)
+		}
+	}
+
+	slices.Sort(names)
+	return names
+}
+
 // withVLANXDP returns the hooks with XDP on the trunks that can have it or, if on is false, on none.
 func (h Hooks) withVLANXDP(on bool, devices *pins.Devices) Hooks {
 	next := maps.Clone(h)

@@ -2,6 +2,7 @@ package attach
 
 import (
 	"errors"
+	"fmt"
 	"net"
 	"slices"
 	"testing"
@@ -92,6 +93,20 @@ func TestWithVLANXDP(t *testing.T) {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
 		})
+	}
+}
+
+func TestKeepingTags(t *testing.T) {
+	devices := hostWithVLANs()
+	for index, reorders := range map[int]bool{clients: false, servers: true, onVeth: false} {
+		vlan := devices.ByIndex[index].(*netlink.Vlan)
+		vlan.Name = fmt.Sprint("vlan", index)
+		vlan.ReorderHdr = &reorders
+	}
+
+	hooks := Hooks{card: pins.CarriesVLANs, clients: pins.VirtualDevice, servers: pins.VirtualDevice, provider: pins.VirtualDevice}
+	if got := hooks.keepingTags(devices); !slices.Equal(got, []string{fmt.Sprint("vlan", clients)}) {
+		t.Errorf("%q keep their tags, want only the clients' VLAN", got)
 	}
 }
 

@@ -21,6 +21,13 @@ func (d *Devices) VLAN(index int) (v VLAN, ok bool) {
 	return VLAN{Trunk: parentOf(link), ID: uint16(link.VlanId), Priority: uint16(link.EgressQosMap[0])}, true
 }
 
+// KeepsTags reports whether an interface is a VLAN with reorder_hdr off. Linux puts the tag back into its frames, so the
+// programs at TC don't recognise them.
+func (d *Devices) KeepsTags(index int) bool {
+	link, isVLAN := d.ByIndex[index].(*netlink.Vlan)
+	return isVLAN && link.ReorderHdr != nil && !*link.ReorderHdr
+}
+
 // ChooseForTrunk is Choose for a trunk on which XDP may read tags.
 func (d *Devices) ChooseForTrunk(index int) Reason {
 	why := d.chooseByDriver(index)

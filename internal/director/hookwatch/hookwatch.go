@@ -125,6 +125,9 @@ func faultsOf(h *datapath.Health, n *needs) *status.Hooks {
 		Deleted: len(h.Missing),
 		Missing: h.Missing,
 		LRO:     h.LRO,
+
+		KeepTags:     h.KeepTags,
+		VLANXDPIsOff: n.vlanXDP && !h.VLANXDP && !h.Hookless,
 	}
 
 	if h.Sysctls != nil {

@@ -164,3 +164,25 @@ func TestGateIsPassedLast(t *testing.T) {
 		}
 	}
 }
+
+func TestVLANFaults(t *testing.T) {
+	for _, row := range []struct {
+		name    string
+		keyword bool
+		health  datapath.Health
+		want    status.Hooks
+	}{
+		{"the keyword alone", true, datapath.Health{}, status.Hooks{VLANXDPIsOff: true}},
+		{"the keyword in force", true, datapath.Health{VLANXDP: true}, status.Hooks{}},
+		{"the keyword with ip_vs", true, datapath.Health{Hookless: true}, status.Hooks{}},
+		{"the flag alone", false, datapath.Health{VLANXDP: true}, status.Hooks{}},
+		{"reorder_hdr off", false, datapath.Health{KeepTags: []string{"v10"}}, status.Hooks{KeepTags: []string{"v10"}}},
+	} {
+		c := site()
+		c.Drover.VLANXDP = row.keyword
+
+		if diff := cmp.Diff(&row.want, faultsOf(&row.health, needsOf(c))); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", row.name, diff)
+		}
+	}
+}

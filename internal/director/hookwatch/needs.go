@@ -14,6 +14,7 @@ import (
 // needs holds what a configuration needs from the data path.
 type needs struct {
 	services    bool
+	vlanXDP     bool
 	natFamilies map[lvs.Family]bool // of the services with NAT servers
 	vips        map[netip.Addr]bool // of all VRRP instances
 	interfaces  []string            // that get a service's VIP when this director is MASTER
@@ -30,7 +31,7 @@ type instance struct {
 }
 
 func needsOf(c *config.Config) *needs {
-	n := &needs{vips: map[netip.Addr]bool{}, natFamilies: map[lvs.Family]bool{}}
+	n := &needs{vlanXDP: c.Drover.VLANXDP, vips: map[netip.Addr]bool{}, natFamilies: map[lvs.Family]bool{}}
 	usesNAT := map[netip.Addr]bool{} // by the address of each service; the zero Addr stands for firewall marks
 	for i := range c.VirtualServers {
 		v := &c.VirtualServers[i]

@@ -51,6 +51,14 @@ func (j *judge) director() {
 		j.add(problem.LROIsOn, unknown, status.Values{"interface": name})
 	}
 
+	for _, name := range j.Hooks.KeepTags {
+		j.add(problem.VLANKeepsTags, unknown, status.Values{"interface": name})
+	}
+
+	if j.Hooks.VLANXDPIsOff {
+		j.add(problem.VLANXDPIsOff, unknown, nil)
+	}
+
 	j.setup()
 	for _, l := range j.LeftOut {
 		j.add(problem.LeftOut, unknown, status.Values{"item": l.String()})

@@ -111,6 +111,8 @@ var cases = []struct {
 	{"long back from a hang", func(s site) { s.hungUntil(15*time.Second, status.ClientsSeen) }, "ok", ""},
 	{"back from a hang without clients", func(s site) { s.hungUntil(time.Second, "") }, "ok", ""},
 	{"LRO", func(s site) { s.Hooks.LRO = []string{"eth0"} }, "warning lro_on", ""},
+	{"reorder_hdr off", func(s site) { s.Hooks.KeepTags = []string{"eth0.10"} }, "warning vlan_keeps_tags", ""},
+	{"vlan_xdp added by a reload", func(s site) { s.Hooks.VLANXDPIsOff = true }, "notice vlan_xdp_off", ""},
 	{"ha_suspend", func(s site) { s.down(0); s.down(1); s.web.Suspended = true }, "ok", ""},
 	{"no quorum", func(s site) { s.web.Needed = 2; s.down(0) }, "warning server_down quorum_lost", ""},
 	{"the hysteresis keeps the quorum away", func(s site) {
