@@ -75,7 +75,7 @@ func (p *part) Run(ctx context.Context) error {
 	removals, _ := rtnl.Watch(rtnl.Address, func(c rtnl.Change) bool { return !c.Deleted }) // without it, the tick notices
 	defer removals.Close()
 
-	var rounds time.Time
+	var fullCheckAt time.Time
 	for {
 		select {
 		case <-ctx.Done():
@@ -85,25 +85,25 @@ func (p *part) Run(ctx context.Context) error {
 			if err := p.up(); err != nil {
 				return err
 			}
+			continue
 
 		case <-removals.Changed():
 			if sleep.For(ctx, restoreDelay) != nil {
 				return nil
 			}
 
-			if err := p.reconcile(false); err != nil {
-				return err
-			}
+		case <-sleep.Tick(quickCheckInterval):
+		}
 
-		case now := <-sleep.Tick(quickCheckInterval):
-			all := sleep.Elapsed(rounds, now, fullCheckInterval)
-			if all {
-				rounds = now
-			}
+		// A removal may be due for the full check too: where addresses come and go, no tick arrives.
+		now := time.Now()
+		all := sleep.Elapsed(fullCheckAt, now, fullCheckInterval)
+		if all {
+			fullCheckAt = now
+		}
 
-			if err := p.reconcile(all); err != nil {
-				return err
-			}
+		if err := p.reconcile(all); err != nil {
+			return err
 		}
 	}
 }

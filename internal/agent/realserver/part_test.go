@@ -1,17 +1,22 @@
 package realserver
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"net/netip"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
 
 	"github.com/drover-lvs/drover/internal/daemon"
 	"github.com/drover-lvs/drover/internal/datapath"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -75,6 +80,44 @@ func TestPartHeals(t *testing.T) {
 	must.NoError(t, p.Remove())
 	if held, err := (kernel{}).vips(); len(held) > 0 || err != nil {
 		t.Errorf("after Remove lo has %v, %v", held, err)
+	}
+}
+
+// TestPartChecksAllWhileAddressesChurn: a host that keeps removing other addresses still gets the full check.
+func TestPartChecksAllWhileAddressesChurn(t *testing.T) {
+	newServer(t)
+	ctx, stop := context.WithTimeout(t.Context(), 30*time.Second)
+	defer stop()
+
+	var reported string
+	p := newPart(daemon.Host{Log: slog.New(slog.DiscardHandler), Emit: func(e daemon.Event) {
+		reported = e.Message
+		stop()
+	}}).(*part)
+	p.Set(Config{VIPs: []netip.Addr{vip4}})
+
+	eth0 := must.Get(netlink.LinkByName("eth0"))
+	must.NoError(t, netlink.AddrAdd(eth0, &netlink.Addr{IPNet: vipAddr(vip4).IPNet}))
+
+	handle := must.Get(netlink.NewHandle(unix.NETLINK_ROUTE)) // it stays in this namespace
+	defer handle.Close()
+
+	var churn sync.WaitGroup
+	churn.Go(func() {
+		other := must.Get(netlink.ParseAddr("203.0.113.9/32"))
+		for sleep.For(ctx, restoreDelay/10) == nil {
+			if err := errors.Join(handle.AddrAdd(eth0, other), handle.AddrDel(eth0, other)); err != nil {
+				t.Error(err)
+			}
+		}
+	})
+
+	err := p.Run(ctx)
+	stop()
+	churn.Wait()
+
+	if err != nil || !strings.Contains(reported, vip4.String()) {
+		t.Errorf("the part reports %q, and ends with %v; want the VIP on eth0", reported, err)
 	}
 }
 
