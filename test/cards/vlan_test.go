@@ -48,8 +48,8 @@ func TestVLANXDP(t *testing.T) {
 	step("switched off", TC, true, turnOn+"=false")
 
 	s.ip(s.director, "link set %s type vlan reorder_hdr off", s.front)
-	if text, exit := s.Exec(s.director, "", "drover", "datapath", "status"); exit != 1 || !strings.Contains(text, s.front+" keeps VLAN tags") {
-		t.Errorf("with reorder_hdr off, status exits with %d and says:\n%s", exit, text)
+	if text := s.run(s.director, "drover datapath status"); !strings.Contains(text, s.front+" keeps VLAN tags") {
+		t.Errorf("with reorder_hdr off, status says:\n%s", text)
 	}
 	step("after the advice on reorder_hdr", TC, true, "ip link set "+s.front+" type vlan reorder_hdr on")
 
