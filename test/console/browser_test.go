@@ -31,7 +31,7 @@ func TestBrowser(t *testing.T) {
 	}
 	c := system.NewCluster(t, lab.Config{Console: true, Directors: 2, Family: lab.V4})
 
-	cmd := exec.CommandContext(t.Context(), "node", "--import=tsx", "--test-reporter=spec", "test/run.ts", *files)
+	cmd := exec.CommandContext(t.Context(), "node", "--test-reporter=spec", "test/run.ts", *files)
 	cmd.Dir = web
 	cmd.Env = append(os.Environ(), "DROVER="+system.Program(), "LAB="+c.Config.Name, "TMPDIR="+t.TempDir())
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL} // Chromium ends when its pipe to node closes

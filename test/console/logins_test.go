@@ -20,5 +20,5 @@ func TestDirectoryLogins(t *testing.T) {
 	console := c.NewConsole(t, c.Settings([]string{c.Directory.LDAPS, "ldap://127.0.0.1:1"}))
 	setup, _ := console.Shell("setup", "--json")
 	t.Log(c.Run(t, "", "env", "-C", web, c.Kinit(t, "ann"), "SETUP="+setup, fmt.Sprint("PORT=", console.Port),
-		"node", "--import=tsx", "--test-reporter=spec", "test/logins.ts"))
+		"node", "--test-reporter=spec", "test/logins.ts"))
 }

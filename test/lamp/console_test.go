@@ -55,7 +55,7 @@ func TestConsole(t *testing.T) {
 	shows("/v1/backups", `"last_backup"`)
 	shows("/v1/directors", `"answers"`)
 
-	browser := exec.CommandContext(t.Context(), "node", "--import=tsx", "test/lamp.ts")
+	browser := exec.CommandContext(t.Context(), "node", "test/lamp.ts")
 	browser.Dir = "../../web"
 	browser.Env = append(browser.Environ(), "CONSOLE="+console.URL, "PASSWORD=correct horse battery", "TMPDIR="+t.TempDir())
 	if out, err := browser.CombinedOutput(); err != nil {

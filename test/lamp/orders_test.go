@@ -18,7 +18,7 @@ func giveOrders(t *testing.T, s lamp.Site, console string) {
 		t.Helper()
 
 		t.Log("in the browser:", name)
-		browser := exec.CommandContext(t.Context(), "node", "--import=tsx", "test/lamp-orders.ts", name)
+		browser := exec.CommandContext(t.Context(), "node", "test/lamp-orders.ts", name)
 		browser.Dir = "../../web"
 		browser.Env = append(append(browser.Environ(), "CONSOLE="+console, "PASSWORD=correct horse battery", "TMPDIR="+t.TempDir()), env...)
 		if out, err := browser.CombinedOutput(); err != nil {

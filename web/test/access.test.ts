@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import type { Page } from 'playwright-core';
-import { accessible, client, consoleOf, open, password, picture, shows, test } from './harness';
+import { accessible, client, consoleOf, open, password, picture, shows, test } from './harness.ts';
 
 const click = (page: Page, name: string) => page.getByRole('button', { name, exact: true }).click();
 const row = (page: Page, list: string, hasText: string) =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Locator, Page } from 'playwright-core';
-import { accessible, go, open, picture, shows, test } from './harness';
-import { atEnd, on } from './lab';
+import { accessible, go, open, picture, shows, test } from './harness.ts';
+import { atEnd, on } from './lab.ts';
 
 const press = (where: Page | Locator, name: string) => where.getByRole('button', { name, exact: true }).click();
 const rowOf = (page: Page, server: string) => page.locator('.servers tr', { hasText: server });

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { go, open, picture, shows, test } from './harness';
-import { configure, directors, on } from './lab';
+import { go, open, picture, shows, test } from './harness.ts';
+import { configure, directors, on } from './lab.ts';
 
 const dns = 'virtual_server 192.0.2.100 53 {\nprotocol UDP\nlb_algo rr\nlb_kind DR\nreal_server 192.0.2.11 53 {\n}\n}\n';
 const configureBoth = (edit: (text: string) => string) => Promise.all(directors.map((node) => configure(node, edit)));

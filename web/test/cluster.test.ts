@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
-import type { Schemas } from '../src/lib/api';
-import { accessible, client, desktop, go, open, phone, picture, shows, test } from './harness';
-import { atEnd, configure, eventually, folder, lab, on, run } from './lab';
-import { tapStream } from './replay';
+import type { Schemas } from '../src/lib/api.ts';
+import { accessible, client, desktop, go, open, phone, picture, shows, test } from './harness.ts';
+import { atEnd, configure, eventually, folder, lab, on, run } from './lab.ts';
+import { tapStream } from './replay.ts';
 
 /** Checks a screen with axe and at a phone's width, and leaves pictures of both. */
 async function look(page: Page, name: string) {

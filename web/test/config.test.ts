@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { accessible, go, open, picture, shows, test } from './harness';
-import { atEnd, configure, eventually, on, status } from './lab';
+import { accessible, go, open, picture, shows, test } from './harness.ts';
+import { atEnd, configure, eventually, on, status } from './lab.ts';
 
 const scheduler = async () => (await status('director1')).virtual_servers?.[0]?.scheduler;
 const hasServices = (n: number) => eventually(async () => assert.equal((await status('director1')).virtual_servers?.length, n));

@@ -1,8 +1,8 @@
 // File sync and the database need the LAMP site: see lamp.ts.
 import assert from 'node:assert/strict';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { accessible, open, picture, shows, test } from './harness';
-import { atEnd, folder, on, pidOf } from './lab';
+import { accessible, open, picture, shows, test } from './harness.ts';
+import { atEnd, folder, on, pidOf } from './lab.ts';
 
 test('backups are drawn on their bases, and those that a restore needs stand out', async () => {
   const file = `${folder}/rs1.conf`;

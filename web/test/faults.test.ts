@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { accessible, go, open, picture, shows, test } from './harness';
-import { atEnd, configure, eventually, firewall, lab, on, pidOf, replyWith, stop } from './lab';
+import { accessible, go, open, picture, shows, test } from './harness.ts';
+import { atEnd, configure, eventually, firewall, lab, on, pidOf, replyWith, stop } from './lab.ts';
 
 const minuteOf = (time: number) => new Date(time).toTimeString().slice(0, 5);
 

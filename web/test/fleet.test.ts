@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import type { Page } from 'playwright-core';
-import type { Schemas } from '../src/lib/api';
-import { accessible, client, desktop, go, open, phone, picture, shows, test } from './harness';
-import { atEnd, configFile, configure, directors, eventually, folder, on, run, status } from './lab';
+import type { Schemas } from '../src/lib/api.ts';
+import { accessible, client, desktop, go, open, phone, picture, shows, test } from './harness.ts';
+import { atEnd, configFile, configure, directors, eventually, folder, on, run, status } from './lab.ts';
 
 const markup = '<img/src=x>';
 const service = (vip: string, servers: string) =>

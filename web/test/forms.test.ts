@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import { named, outline } from '../src/config/outline';
-import { addServer, addService, isAddress, type Service } from '../src/config/write';
-import { accessible, open, phone, picture, shows, test } from './harness';
-import { atEnd, eventually, on, status } from './lab';
+import { named, outline } from '../src/config/outline.ts';
+import { addServer, addService, isAddress, type Service } from '../src/config/write.ts';
+import { accessible, open, phone, picture, shows, test } from './harness.ts';
+import { atEnd, eventually, on, status } from './lab.ts';
 
 const server = { address: '192.0.2.9', port: '81', weight: '5' };
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { request, type APIRequestContext, type BrowserContextOptions, type Locator, type Page } from 'playwright-core';
-import type { Role } from '../src/lib/session.svelte';
-import { launch, picture } from './browser';
-import { atEnd, eventually, lab, waitTimeout, reset, type Director } from './lab';
+import type { Role } from '../src/lib/session.svelte.ts';
+import { launch, picture } from './browser.ts';
+import { atEnd, eventually, lab, waitTimeout, reset, type Director } from './lab.ts';
 
-export { accessible, picture } from './browser';
+export { accessible, picture } from './browser.ts';
 
 export const password = 'a crook and a herd';
 export const users: Record<Role, string> = { read: 'viewer', operate: 'operator', administer: 'admin' };
@@ -87,7 +87,6 @@ export async function open(
   });
   atEnd(() => context.close());
   context.setDefaultTimeout(waitTimeout);
-  await context.addInitScript('globalThis.__name = (f) => f'); // tsx wraps the functions that tests send to the page
   const page = await context.newPage();
   page.on('pageerror', (error) => pageErrors.push(error.stack ?? error.message));
   page.on('console', (message) => message.text().includes('Content Security Policy') && pageErrors.push(message.text()));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { go, open, test } from './harness';
-import { eventually } from './lab';
-import { tapStream } from './replay';
+import { go, open, test } from './harness.ts';
+import { eventually } from './lab.ts';
+import { tapStream } from './replay.ts';
 
 const screens = ['services', 'service?key=tcp/192.0.2.100:80', 'servers', 'failover', 'events', 'overview'];
 

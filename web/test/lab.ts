@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import type { Schemas } from '../src/lib/api';
+import type { Schemas } from '../src/lib/api.ts';
 
 export const directors = ['director1', 'director2'] as const;
 export type Director = (typeof directors)[number];

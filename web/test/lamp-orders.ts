@@ -1,6 +1,6 @@
 // Switchover and restore on the LAMP site. test/lamp runs one act at a time, and looks at the servers in between.
 import assert from 'node:assert/strict';
-import { accessible, launch, picture } from './browser';
+import { accessible, launch, picture } from './browser.ts';
 
 const browser = await launch();
 const page = await browser.newPage({

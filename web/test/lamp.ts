@@ -1,6 +1,6 @@
 // The Data screen on the LAMP site. test/lamp runs it, with the console's address and its administrator's password.
 import assert from 'node:assert/strict';
-import { accessible, launch, picture } from './browser';
+import { accessible, launch, picture } from './browser.ts';
 
 const expected = {
   files: /\/var\/www\/shop.*in step/s,

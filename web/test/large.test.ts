@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { Page } from 'playwright-core';
-import { go, open, phone, picture, shows, test } from './harness';
-import { configure, stop } from './lab';
-import { growSite } from './site';
+import { go, open, phone, picture, shows, test } from './harness.ts';
+import { configure, stop } from './lab.ts';
+import { growSite } from './site.ts';
 
 /** All that an update must leave alone. */
 const placeOf = (page: Page, fixtures: string) =>

@@ -4,7 +4,7 @@ import { mkdtempSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, it } from 'node:test';
 import { chromium } from 'playwright-core';
-import { accessible, launchOptions, picture } from './browser';
+import { accessible, launchOptions, picture } from './browser.ts';
 
 const password = 'a crook and a herd';
 const byName = `https://console.example.test:${process.env.PORT}`;

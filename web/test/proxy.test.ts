@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { accessible, client, open, phone, picture, shows, test } from './harness';
-import { configFile, configure, eventually, folder, on, run } from './lab';
+import { accessible, client, open, phone, picture, shows, test } from './harness.ts';
+import { configFile, configure, eventually, folder, on, run } from './lab.ts';
 import { writeFileSync } from 'node:fs';
 
 const blocks = `drover {

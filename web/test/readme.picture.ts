@@ -1,7 +1,7 @@
 // Makes the pictures of the READMEs: make test-console FILES=readme
 import { setTimeout } from 'node:timers/promises';
-import { go, open, picture, shows, test } from './harness';
-import { on, stop } from './lab';
+import { go, open, picture, shows, test } from './harness.ts';
+import { on, stop } from './lab.ts';
 
 /** Uploads in waves, so that the curves have something to show. */
 const load = (seconds: number) => `

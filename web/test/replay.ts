@@ -1,5 +1,5 @@
 import type { Page } from 'playwright-core';
-import type { Schemas } from '../src/lib/api';
+import type { Schemas } from '../src/lib/api.ts';
 
 declare global {
   /** Makes the update for a second: every figure changes, and every tenth second a server leaves or comes back. */

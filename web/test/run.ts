@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { after, describe } from 'node:test';
-import { browser } from './harness';
+import { browser } from './harness.ts';
 
 describe('the console', async () => {
   after(() => browser.close());

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { accessible, go, open, phone, picture, shows, test } from './harness';
-import { atEnd, on, stop } from './lab';
+import { accessible, go, open, phone, picture, shows, test } from './harness.ts';
+import { atEnd, on, stop } from './lab.ts';
 
 const screens = {
   overview: 'overview',

@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { configure, folder, run } from './lab';
+import { configure, folder, run } from './lab.ts';
 
 const times = (n: number, make: (i: number) => string) => Array.from({ length: n }, (_, i) => make(i)).join('\n');
 const vip = (i: number) => `192.0.2.${101 + (i % 59)}`;

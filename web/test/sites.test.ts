@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { go, open, picture, shows, test } from './harness';
-import { atEnd, configFile, configure, eventually, lab, on, stop } from './lab';
+import { go, open, picture, shows, test } from './harness.ts';
+import { atEnd, configFile, configure, eventually, lab, on, stop } from './lab.ts';
 
 const service = (name: string, kind: string, server: string, protocol = 'TCP') =>
   `virtual_server ${name} {\nprotocol ${protocol}\nlb_algo rr\nlb_kind ${kind}\nreal_server ${server} {\n}\n}\n`;

@@ -1,7 +1,7 @@
 import type { Page } from 'playwright-core';
-import { go, open, shows, test } from './harness';
-import { tapStream } from './replay';
-import { growSite } from './site';
+import { go, open, shows, test } from './harness.ts';
+import { tapStream } from './replay.ts';
+import { growSite } from './site.ts';
 
 const rounds = 15;
 const quantile = (all: number[], q: number) => all.toSorted((a, b) => a - b)[Math.round((all.length - 1) * q)] ?? NaN;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { go, open, password, shows, test, users } from './harness';
-import { atEnd, configure, on, replyWith, stop } from './lab';
+import { go, open, password, shows, test, users } from './harness.ts';
+import { atEnd, configure, on, replyWith, stop } from './lab.ts';
 
 /** Markup that would become an element. It has no spaces or quotes, so it is also one word in a configuration. */
 const planted = (where: string) => `<img/src=x/${where}>`;

@@ -1,5 +1,5 @@
-import { open, picture, shows, test } from './harness';
-import { tapStream } from './replay';
+import { open, picture, shows, test } from './harness.ts';
+import { tapStream } from './replay.ts';
 
 test('a weight that was lowered by load says why', async () => {
   for (const [locale, row, event] of [

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { it } from 'node:test';
-import { phrases } from '../src/lib/phrases';
-import { placeholder, translate } from '../src/lib/translate';
+import { phrases } from '../src/lib/phrases.ts';
+import { placeholder, translate } from '../src/lib/translate.ts';
 
 it('the Go sources still have every phrase of src/lib/phrases.ts', () => {
   const strings = readdirSync('../internal', { recursive: true, encoding: 'utf8' })

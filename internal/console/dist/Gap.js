@@ -1,1 +1,1 @@
-import{An as e,On as t,bn as n}from"./app.js";var r=e(`<tr aria-hidden="true"></tr>`);function i(e,i){var a=r();n(a,()=>e=>void(e.style.height=`${i.height}px`)),t(e,a)}export{i as t};
+import{jn as e,kn as t,xn as n}from"./app.js";var r=e(`<tr aria-hidden="true"></tr>`);function i(e,i){var a=r();n(a,()=>e=>void(e.style.height=`${i.height}px`)),t(e,a)}export{i as t};

@@ -1,1 +1,1 @@
-import{An as e,On as t,Un as n,Vn as r,mn as i,tr as a,xn as o}from"./app.js";var s=e(`<div class="scroll" role="group" tabindex="0"><!></div>`);function c(e,c){var l=s(),u=n(l);o(u,()=>c.children),a(l),r(()=>i(l,`aria-label`,c.label)),t(e,l)}export{c as t};
+import{Hn as e,Sn as t,Wn as n,jn as r,kn as i,mn as a,nr as o}from"./app.js";var s=r(`<div class="scroll" role="group" tabindex="0"><!></div>`);function c(r,c){var l=s(),u=n(l);t(u,()=>c.children),o(l),e(()=>a(l,`aria-label`,c.label)),i(r,l)}export{c as t};

@@ -1,5 +1,5 @@
 // What the forms write. They only insert lines, so the rest of the text stays as its author wrote it.
-import { type Block, lineStart, marginAt, named, outline, withoutComments } from './outline';
+import { type Block, lineStart, marginAt, named, outline, withoutComments } from './outline.ts';
 
 export interface Server {
   address: string;

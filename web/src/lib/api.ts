@@ -12,13 +12,15 @@ const t = words({ unreachable: 'the console does not answer' }, { unreachable: '
 
 /** Why a request failed. The status is 0 if no answer came. */
 export class ApiError extends Error {
-  constructor(
-    message: string,
-    readonly status: number,
-    readonly code = '',
-    readonly field = '',
-  ) {
+  readonly status: number;
+  readonly code: string;
+  readonly field: string;
+
+  constructor(message: string, status: number, code = '', field = '') {
     super(message);
+    this.status = status;
+    this.code = code;
+    this.field = field;
   }
 }
 

@@ -1,4 +1,4 @@
-import { phrases, systemPhrases } from './phrases';
+import { phrases, systemPhrases } from './phrases.ts';
 
 export const placeholder = /%[dqsv]/g;
 const values: Record<string, string> = { '%d': '(\\d+)', '%q': '(".*?")', '%s': '(\\S*?)', '%v': '([^()（）]+)' };
