@@ -1,8 +1,6 @@
 # Every target that needs programs installs them first: scripts/setup.sh names what is missing, needs
 # root only for that, and is silent where nothing is.
 
-# Go 1.26's library has known vulnerabilities. An older go command fetches this version by itself.
-export GOTOOLCHAIN := go1.27.3
 export CGO_ENABLED := 0
 # As the program is built, so that the tests do not compile every library a second time.
 export GOFLAGS := $(shell go env GOFLAGS) -trimpath
@@ -13,8 +11,8 @@ VERSION ?= $(shell sed -n 's/^const Release = "\(.*\)"$$/\1/p' internal/cli/vers
 PREFIX ?= /usr
 
 setup := scripts/setup.sh
-golangci_lint := go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.15.0
-versitygw := github.com/versity/versitygw/cmd/versitygw@v1.8.0
+golangci_lint := go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
+versitygw := github.com/versity/versitygw/cmd/versitygw@v1.12.0
 llvm := 19
 # Pinned, so that a new entry fails the soak, which takes the latest, and not an unrelated change.
 VULNDB ?= v0.0.0-20261105234957-e22db6528018

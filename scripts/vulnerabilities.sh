@@ -11,7 +11,7 @@ exceptions=(
 # The database is a module, so the scan needs only the module proxy. Reading its folder is an undocumented feature of this
 # version of govulncheck.
 database=$(go mod download -json "golang.org/x/vulndb@$version" | jq -r '.Dir // error(.Error)')
-report=$(go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 -mode=binary -format=json -db "file://$database/data/osv" "$program")
+report=$(go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 -mode=binary -format=json -db "file://$database/data/osv" "$program")
 found=$(jq -r '.finding | select(.trace[0].function) |
   "\(.osv) \(.trace[0].module) \(.trace[0].version), fixed in \(.fixed_version // "no version")"' <<<"$report" | sort -u)
 

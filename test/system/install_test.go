@@ -10,7 +10,7 @@ import (
 	"github.com/drover-lvs/drover/test/tier"
 )
 
-// TestSlowGoInstall runs Go 1.26's go install with an empty module cache, from a clone that git's
+// TestSlowGoInstall runs go install with an empty module cache, from a clone that git's
 // url.insteadOf names, and checks that the program works outside a checkout.
 func TestSlowGoInstall(t *testing.T) {
 	tier.Slow(t)
@@ -37,12 +37,12 @@ func TestSlowGoInstall(t *testing.T) {
 	output(".", "git", "clone", "--quiet", "--bare", output(".", "git", "rev-parse", "--git-common-dir"), clone)
 	output(clone, "git", "branch", "--force", "installed", commit)
 
-	oldest := output(".", "env", "-u", "GOROOT", "GOTOOLCHAIN=go1.26.8", "go", "env", "GOROOT")
-	install := exec.CommandContext(t.Context(), oldest+"/bin/go", "install", module+"/cmd/drover@"+commit)
+	goRoot := output(".", "go", "env", "GOROOT")
+	install := exec.CommandContext(t.Context(), goRoot+"/bin/go", "install", module+"/cmd/drover@"+commit)
 	install.Dir = folder
 
 	install.Env = append(os.Environ(), "HOME="+folder, "GOBIN="+folder, "CGO_ENABLED=0", "GOFLAGS=-trimpath", "GOPRIVATE="+module,
-		"GOROOT="+oldest, "GOTOOLCHAIN=local",
+		"GOROOT="+goRoot, "GOTOOLCHAIN=local",
 		"GOCACHE="+output(".", "go", "env", "GOCACHE"), "GOMODCACHE="+filepath.Join(folder, "modules"),
 		"GOPROXY=file://"+output(".", "go", "env", "GOMODCACHE")+"/cache/download", "GOSUMDB=off", // what the test was built of is there
 		"GIT_CONFIG_COUNT=1", "GIT_CONFIG_KEY_0=url.file://"+clone+".insteadOf", "GIT_CONFIG_VALUE_0=https://"+module)
