@@ -50,9 +50,7 @@ func (s *server) readAudience(ctx context.Context) (a audience, err error) {
 // process list shows HOST:PORT, where HOST is a name unless skip_name_resolve is set.
 func (a *audience) address(ctx context.Context, r reader) string {
 	host := r.host
-	if i := strings.LastIndexByte(host, ':'); i >= 0 {
-		host = host[:i]
-	}
+	host, _, _ = strings.CutLast(host, ":")
 
 	if r.user != replicaAccount {
 		return host

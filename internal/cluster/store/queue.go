@@ -56,12 +56,12 @@ func Holders(s State) []Holder {
 // contenderAt returns the contender for which v stands: v is its entry, or its claim if the entry is gone.
 func contenderAt(s State, v Value) (_ Holder, ok bool) {
 	key, isClaim := strings.CutSuffix(v.Key, ClaimSuffix)
-	slash := strings.LastIndexByte(key, '/')
-	if slash < 0 {
+	name, id, found := strings.CutLast(key, "/")
+	if !found {
 		return Holder{}, false
 	}
 
-	h := Holder{Name: key[:slash], ID: key[slash+1:], Token: int64(v.Created), Key: key, Version: v.Version, Lease: v.Lease}
+	h := Holder{Name: name, ID: id, Token: int64(v.Created), Key: key, Version: v.Version, Lease: v.Lease}
 
 	// A holder that has rejoined has a newer entry, so the claim decides its place.
 	if claim := s.Find(key + ClaimSuffix); claim.Version != 0 {

@@ -58,12 +58,12 @@ func readProcess(pid int, withArguments bool) (process, error) {
 
 	// The file reads "PID (NAME) STATE ...", where NAME may have brackets too. The states Z and X mean zombie and dead.
 	_, rest, _ := strings.Cut(string(text), "(")
-	end := strings.LastIndex(rest, ") ")
-	if end < 0 || strings.HasPrefix(rest[end:], ") Z") || strings.HasPrefix(rest[end:], ") X") {
+	name, state, found := strings.CutLast(rest, ") ")
+	if !found || strings.HasPrefix(state, "Z") || strings.HasPrefix(state, "X") {
 		return process{}, unix.ESRCH
 	}
 
-	p := process{pid: pid, name: rest[:end]}
+	p := process{pid: pid, name: name}
 	if withArguments {
 		text, err = os.ReadFile(folder + "/cmdline")
 		if len(text) > 0 {

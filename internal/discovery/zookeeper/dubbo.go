@@ -54,9 +54,9 @@ func parseURL(name string) (p provider, err error) {
 	}
 
 	host, _, _ := strings.Cut(rest[strings.LastIndex(rest, "@")+1:], "/")
-	colon := strings.LastIndex(host, ":")
-	port, err := strconv.ParseUint(host[colon+1:], 10, 16)
-	if colon < 0 || err != nil {
+	address, number, _ := strings.CutLast(host, ":")
+	port, err := strconv.ParseUint(number, 10, 16)
+	if err != nil {
 		return p, fmt.Errorf("%.64q: expected HOST:PORT", host)
 	}
 
@@ -70,7 +70,7 @@ func parseURL(name string) (p provider, err error) {
 		parameters[key] = value
 	}
 
-	if p, err = newProvider(host[:colon], uint16(port), parameters); err != nil {
+	if p, err = newProvider(address, uint16(port), parameters); err != nil {
 		return p, fmt.Errorf("%.64q: %w", host, err)
 	}
 

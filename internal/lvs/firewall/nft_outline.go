@@ -42,15 +42,14 @@ func outlineTables(outline string) (tables []nftName, dormant bool) {
 
 // ruleTexts returns the rules as users write them.
 func ruleTexts(outline string) map[nftHandle]string {
-	const before = " # handle "
 	texts := map[nftHandle]string{}
 	var table nftName
 	for line := range strings.Lines(outline) {
 		if t, ok := tableOf(line); ok {
 			table = t
-		} else if i := strings.LastIndex(line, before); i >= 0 && len(texts) < 2*maxRules {
-			text := strings.TrimSpace(line[:i]) // only "}" for a rule of several lines
-			if n, err := strconv.Atoi(strings.TrimSpace(line[i+len(before):])); err == nil && text != "}" {
+		} else if rule, handle, found := strings.CutLast(line, " # handle "); found && len(texts) < 2*maxRules {
+			text := strings.TrimSpace(rule) // only "}" for a rule of several lines
+			if n, err := strconv.Atoi(strings.TrimSpace(handle)); err == nil && text != "}" {
 				texts[nftHandle{table, n}] = text
 			}
 		}

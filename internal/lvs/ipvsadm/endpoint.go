@@ -31,11 +31,7 @@ func (p *parser) endpoint(s string) (netip.Addr, port, bool) {
 	addr, ok := ipv6Address(host)
 	if !ok {
 		// ipvsadm ignores the port after brackets that hold no IPv6 address.
-		hasPort = false
-		if strings.Contains(host, ":") {
-			i := strings.LastIndexByte(host, ':')
-			host, portText, hasPort = host[:i], host[i+1:], true
-		}
+		host, portText, hasPort = strings.CutLast(host, ":")
 
 		addr, ok = p.ipv4Host(host)
 		if !ok {

@@ -61,12 +61,12 @@ func (r *Result) AllowHeader(size int64) bool {
 // SplitAddress parses HOST, HOST:PORT or :PORT. The port is 0 if there is none.
 func SplitAddress(text string) (host string, port uint16, err error) {
 	host = text
-	if i := strings.LastIndexByte(text, ':'); i >= 0 && !strings.HasSuffix(text, "]") {
-		number, err := strconv.ParseUint(text[i+1:], 10, 16)
+	if name, digits, found := strings.CutLast(text, ":"); found && !strings.HasSuffix(text, "]") {
+		number, err := strconv.ParseUint(digits, 10, 16)
 		if err != nil || number == 0 {
 			return "", 0, fmt.Errorf("%q: expected HOST:PORT", text)
 		}
-		host = text[:i]
+		host = name
 		port = uint16(number)
 	}
 

@@ -55,13 +55,12 @@ func unpackMember(folder, base string, h *tar.Header, data io.Reader) error {
 // patch applies a member of an increment, named PATH@OFFSET. It moves the file from base to folder, and writes the
 // member's data at the offset.
 func patch(folder, base string, h *tar.Header, data io.Reader) error {
-	at := strings.LastIndex(h.Name, "@")
-	offset, err := strconv.ParseUint(h.Name[at+1:], 10, 63)
-	if at < 0 || err != nil || !filepath.IsLocal(h.Name[:at]) {
+	name, number, _ := strings.CutLast(h.Name, "@")
+	offset, err := strconv.ParseUint(number, 10, 63)
+	if err != nil || !filepath.IsLocal(name) {
 		return fmt.Errorf("the archive has %q: expected PATH@OFFSET", h.Name)
 	}
 
-	name := h.Name[:at]
 	path := filepath.Join(folder, name)
 
 	// base lacks the file if the file is new, or if an earlier member has moved it.
