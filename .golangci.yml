@@ -73,6 +73,9 @@ linters:
       # Most of what is closed was only read, or is given up; a writer's Close is checked by its author.
       - linters: [errcheck]
         text: "Error return value of `.*Close` is not checked"
+      # Stored backups and the machines' records have X25519 keys, and older members of a cluster expect those.
+      - linters: [staticcheck]
+        text: "SA1019: filippo.io/age.(GenerateX25519Identity|ParseX25519Recipient|ParseRecipients) is deprecated"
 
 formatters:
   enable:
