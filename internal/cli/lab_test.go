@@ -23,7 +23,7 @@ func TestLabWrongInput(t *testing.T) {
 		{"lab up --mode full", `wrong lab configuration: mode "full": expected dr, nat, tun or fnat`},
 		{"lab up --mode nat --layout router", `wrong lab configuration: layout "router": mode nat has gateway and one-arm`},
 		{"lab up --mtu 12", `wrong lab configuration: MTU 12: expected 1280 to 9000`},
-		{"lab up --mtu big", `invalid argument "big" for "--mtu" flag: strconv.ParseInt: parsing "big": invalid syntax`},
+		{"lab up --mtu big", `invalid argument "big" for "--mtu" flag: must be an integer`},
 		{"lab up --nmae x", `unknown flag: --nmae (did you mean --name?)`},
 		{"lab down --name a/b", `wrong lab configuration: name "a/b": expected up to 32 lower-case letters, digits and hyphens`},
 		{"lab status all", `drover lab status takes no arguments, got "all"`},
