@@ -98,15 +98,16 @@ func TestWithVLANXDP(t *testing.T) {
 
 func TestKeepingTags(t *testing.T) {
 	devices := hostWithVLANs()
-	for index, reorders := range map[int]bool{clients: false, servers: true, onVeth: false} {
+	for index, reorders := range map[int]*bool{clients: new(false), servers: new(true), provider: nil, onVeth: nil} {
 		vlan := devices.ByIndex[index].(*netlink.Vlan)
 		vlan.Name = fmt.Sprint("vlan", index)
-		vlan.ReorderHdr = &reorders
+		vlan.ReorderHdr = reorders
 	}
 
 	hooks := Hooks{card: pins.CarriesVLANs, clients: pins.VirtualDevice, servers: pins.VirtualDevice, provider: pins.VirtualDevice}
-	if got := hooks.keepingTags(devices); !slices.Equal(got, []string{fmt.Sprint("vlan", clients)}) {
-		t.Errorf("%q keep their tags, want only the clients' VLAN", got)
+	want := []string{fmt.Sprint("vlan", clients), fmt.Sprint("vlan", provider)}
+	if got := hooks.keepingTags(devices); !slices.Equal(got, want) {
+		t.Errorf("%q keep their tags, want %q", got, want)
 	}
 }
 

@@ -25,7 +25,9 @@ func (d *Devices) VLAN(index int) (v VLAN, ok bool) {
 // programs at TC don't recognise them.
 func (d *Devices) KeepsTags(index int) bool {
 	link, isVLAN := d.ByIndex[index].(*netlink.Vlan)
-	return isVLAN && link.ReorderHdr != nil && !*link.ReorderHdr
+
+	// The kernel leaves the flags out if none is set.
+	return isVLAN && (link.ReorderHdr == nil || !*link.ReorderHdr)
 }
 
 // ChooseForTrunk is Choose for a trunk on which XDP may read tags.
