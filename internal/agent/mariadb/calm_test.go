@@ -71,6 +71,7 @@ func TestCalmAgentPingsTheOthers(t *testing.T) {
 		{"db2 of 3", "", "0 inspections, 29 pings", ""},
 		{"db2 of 3", "db1 is busy", "0 inspections, 29 pings", ""},
 		{"db1 of 3", "db2 stops applying", "34 inspections, 0 pings", ""}, // five are test logins
+		{"db1 of 3", "db2 is unsafe", "34 inspections, 0 pings", ""},
 	})
 }
 
