@@ -5,7 +5,7 @@ package datapath
 // Checksums of the director's two objects.
 const (
 	// directorCRC is their CRC-32.
-	directorCRC = 0xd5310d41
+	directorCRC = 0x192dcc56
 	// directorSum is the beginning of their SHA-256.
-	directorSum = 0xad1d6eacddbfd166
+	directorSum = 0xb006fc26773bbe09
 )

@@ -11,14 +11,16 @@
 static __always_inline bool is_known(struct plain f, __u64 hash)
 {
 	struct packet p;
+	bool has_tag;
 	__u64 word;
 
-	if (!may_be_from_server(f) && !tagged(hash, &word) && !SPILLS(word))
+	has_tag = tagged(hash, &word) || may_be_from_server(f);
+	if (!has_tag && !SPILLS(word))
 		return false;
 
 	p = plain_packet(f);
 	hash_packet(&p);
-	return search(&p);
+	return has_tag ? search(&p) : search_buckets(&p);
 }
 
 /* stateless_server is pick_again for the schedulers that quick_pick runs. */

@@ -131,7 +131,7 @@ static __always_inline struct pick quick_pick(struct plain f, const struct servi
 	default:
 		if (s.scheduler != SCHED_MH)
 			return (struct pick){ NO_SERVER, 0 };
-		return (struct pick){ first_maglev(s.block, client_number(&s, &p)), busy ? BUSY_SERVICE : 0 };
+		return (struct pick){ own_maglev(s.block, client_number(&s, &p)), busy ? BUSY_SERVICE : 0 };
 	}
 }
 

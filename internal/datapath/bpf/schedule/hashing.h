@@ -137,8 +137,8 @@ static __always_inline __u64 maglev_element(__u32 block, __u32 table, __u32 buck
 	return i < MAX_SERVERS ? element(block + 1, i) : 0;
 }
 
-/* first_maglev returns the server of a number's own bucket, or NO_SERVER if that accepts no connection. */
-__noinline __u32 first_maglev(__u32 block, __u32 number)
+/* own_maglev returns the server of a number's own bucket, or NO_SERVER if that accepts no connection. */
+static __always_inline __u32 own_maglev(__u32 block, __u32 number)
 {
 	struct block_head *head = bpf_map_lookup_elem(&blocks, &block);
 	__u64 e;
@@ -147,6 +147,12 @@ __noinline __u32 first_maglev(__u32 block, __u32 number)
 		return NO_SERVER;
 	e = maglev_element(block, block + READ(head->table), sip_bucket(number));
 	return accepts(head, e) ? ELEMENT_SLOT(e) : NO_SERVER;
+}
+
+/* first_maglev is own_maglev as a call. */
+__noinline __u32 first_maglev(__u32 block, __u32 number)
+{
+	return own_maglev(block, number);
 }
 
 /* probe tries PROBES more buckets for mh-fallback, rehashing with a different offset each time. */
