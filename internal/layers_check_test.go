@@ -159,7 +159,7 @@ func TestFaults(t *testing.T) {
 			"github.com/drover-lvs/drover/internal/lvs imports github.com/drover-lvs/drover/internal/lvs/ipvsadm, which comes after it in the layers",
 		}},
 		{"a layer that it does not use", in + "net/vrrp", []string{in + "lvs"}, []string{
-			"github.com/drover-lvs/drover/internal/net/vrrp imports github.com/drover-lvs/drover/internal/lvs: layer net/vrrp may use only [text/charset sys/loop] of ours",
+			"github.com/drover-lvs/drover/internal/net/vrrp imports github.com/drover-lvs/drover/internal/lvs: layer net/vrrp may use only [text/charset sys/sleep sys/loop] of ours",
 		}},
 		{"a folder of such a layer", in + "lab", []string{in + "lvs/schedule/hash"}, []string{
 			"github.com/drover-lvs/drover/internal/lab imports github.com/drover-lvs/drover/internal/lvs/schedule/hash: layer lab may use only [sys/ethtool sys/atomicfile sys/sleep sys/namespace sys/process sys/rtnl sys/sysctl lvs net/syncdaemon net/trust datapath/pins datapath agent/realserver] of ours",

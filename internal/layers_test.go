@@ -60,7 +60,7 @@ var layers = []layer{
 	{"lvs/schedule", []string{"lvs"}},
 
 	{"net/agentx", nil},
-	{"net/vrrp", []string{"text/charset", "sys/loop"}},
+	{"net/vrrp", []string{"text/charset", "sys/sleep", "sys/loop"}},
 	{"net/announce", above},
 	{"net/connsync", []string{"sys/keyring", "sys/sleep", "lvs"}},
 	{"net/syncdaemon", []string{"sys/namespace", "sys/process", "lvs", "lvs/ipvsadm", "net/connsync"}},

@@ -76,7 +76,7 @@ func Await(ctx context.Context, folder string) (*Session, error) {
 		if s, err := Open(folder); !errors.Is(err, ErrNotMember) {
 			return s, err
 		}
-		if err := sleep.ToTick(ctx, time.Second); err != nil {
+		if err := sleep.ToTick(ctx, sleep.Slow); err != nil {
 			return nil, err
 		}
 	}

@@ -16,7 +16,6 @@ import (
 	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/syntax"
 	"github.com/drover-lvs/drover/internal/net/control"
-	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // Options configure a Daemon.
@@ -137,7 +136,7 @@ func (d *Daemon) beat(ctx context.Context) {
 		}
 
 		select {
-		case <-sleep.Tick(time.Second):
+		case <-d.options.Supervisor.tick():
 		case <-ctx.Done():
 		}
 	}

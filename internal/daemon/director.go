@@ -10,7 +10,6 @@ import (
 
 	"github.com/drover-lvs/drover/internal/config"
 	"github.com/drover-lvs/drover/internal/daemon/status"
-	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // DirectorOptions configure a Director.
@@ -132,7 +131,7 @@ func (d *Director) beat(ctx context.Context) {
 		}
 
 		select {
-		case <-sleep.Tick(time.Second):
+		case <-d.options.Supervisor.tick():
 		case <-ctx.Done():
 		}
 	}

@@ -61,6 +61,12 @@ func (s *Supervisor) Beat() {
 	}
 }
 
+// tick returns a channel that receives when it is time to call Beat again.
+func (s *Supervisor) tick() <-chan time.Time {
+	shortWatchdog := s.every > 0 && s.every < sleep.Slow
+	return sleep.Tick(sleep.SlowUnless(shortWatchdog, time.Second))
+}
+
 func (s *Supervisor) due() bool { return s.every > 0 && sleep.Elapsed(s.last, time.Now(), s.every) }
 
 // send sends a notification. It ignores errors, because the daemon works without a supervisor.

@@ -26,7 +26,7 @@ type serviceKeys struct {
 const (
 	fewServices = 256
 	// keysLast bounds how long we miss a new service whose writer was killed before it had counted its change.
-	keysLast = 10 * time.Second
+	keysLast = 30 * time.Second
 )
 
 // serviceRows returns the services of an epoch, in any order.

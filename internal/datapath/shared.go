@@ -22,14 +22,14 @@ var shared struct {
 // KeepOpen makes this process's readers share one set of open maps, because opening them takes 300
 // system calls. Until it calls stop, the process must use only the data path of the calling
 // thread's network namespace. Maps that are no longer pinned are closed at the next read, or within
-// five seconds.
+// four seconds.
 func KeepOpen() (stop func()) {
 	settings := sysctl.Open(loopback.Sysctls)
 	share(settings)
 
 	ctx, cancel := context.WithCancel(context.Background())
 	go func() {
-		for sleep.ToTick(ctx, 5*time.Second) == nil {
+		for sleep.ToTick(ctx, 2*sleep.Slow) == nil {
 			_ = sharedView().close() // it was only read
 		}
 	}()

@@ -166,11 +166,7 @@ func (w *Watch) Poll(ctx context.Context, noProbes bool) (Result, error) {
 		}
 	}
 
-	r.Interval = time.Second
-	if !hasNews && len(r.Problems) == 0 && !w.hasDoubts() {
-		r.Interval = sleep.Slow
-	}
-
+	r.Interval = sleep.SlowUnless(hasNews || len(r.Problems) > 0 || w.hasDoubts(), time.Second)
 	r.Work = work + time.Since(began)
 	return r, nil
 }

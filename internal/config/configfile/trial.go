@@ -39,10 +39,16 @@ func (e *Editor) Run(ctx context.Context) {
 			}
 		}
 
-		if sleep.ToTick(ctx, time.Second) != nil {
+		if sleep.ToTick(ctx, sleep.SlowUnless(e.mayHaveTrial(), time.Second)) != nil {
 			return
 		}
 	}
+}
+
+func (e *Editor) mayHaveTrial() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return !e.noTrial
 }
 
 // rollBackIfDue rolls back the unconfirmed change if its deadline has passed; the next call retries a failed

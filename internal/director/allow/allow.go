@@ -60,9 +60,16 @@ func (p *Part) Run(ctx context.Context) error {
 	for pause := interval; sleep.For(ctx, pause) == nil; {
 		began := time.Now()
 		p.Restore()
-		pause = sleep.Paced(interval, min(share*time.Since(began), 10*interval))
+		pause = sleep.Paced(sleep.SlowUnless(p.inUse(), interval), min(share*time.Since(began), 10*interval))
 	}
 	return nil
+}
+
+// inUse reports whether there are rules to keep or to remove.
+func (p *Part) inUse() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return len(p.services) > 0 || p.failed
 }
 
 // Status returns nil.

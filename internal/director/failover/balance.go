@@ -39,11 +39,11 @@ type vipState struct {
 }
 
 // updateDataPath tells the data path which VIPs are active here and which are on standby. Package
-// announce, which adds and removes the addresses, calls it on each change, and once a second.
-func (m *Manager) updateDataPath(all []announce.Ownership, changed bool) {
+// announce, which adds and removes the addresses, calls it on each change, and at least every two seconds.
+func (m *Manager) updateDataPath(all []announce.Ownership, changed bool) error {
 	vips := m.vipsOf(all)
 	if m.path.Balance == nil || len(vips) == 0 {
-		return
+		return nil
 	}
 
 	state := &m.vipState
@@ -68,6 +68,8 @@ func (m *Manager) updateDataPath(all []announce.Ownership, changed bool) {
 
 	m.logDataPath(mismatched, err)
 	m.updateAlarms(vips, mismatched, err)
+
+	return err
 }
 
 // vipsOf returns the state that each VIP should have in the data path: active here, or on standby.

@@ -86,7 +86,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 		}
 
 		select {
-		case <-sleep.Tick(time.Second):
+		case <-sleep.Tick(sleep.SlowUnless(m.feed.watched(), time.Second)):
 		case <-m.feed.wake:
 		case <-ctx.Done():
 			return nil

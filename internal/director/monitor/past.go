@@ -20,7 +20,7 @@ const (
 	// A power cut loses the events of up to eventsEvery, and the history of up to historyEvery.
 	// Each series of the history adds historyEach to that, so that a large site writes no more to
 	// its disk than a small one.
-	eventsEvery  = 5 * time.Second
+	eventsEvery  = 2 * sleep.Slow
 	historyEvery = time.Minute
 	historyEach  = 100 * time.Millisecond
 )

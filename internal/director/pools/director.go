@@ -7,6 +7,7 @@ package pools
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/config"
@@ -152,13 +153,20 @@ func (d *Director) do(ctx context.Context, f func()) error {
 }
 
 // tickInterval is how often the loop does time-driven work, such as expiring overrides, advancing
-// slow start and retrying the data path.
+// slow start and retrying the data path. Without any, it ticks at sleep.Slow.
 const tickInterval = time.Second
 
 func (d *Director) loop() {
-	tick := sleep.Tick(tickInterval)
+	var tick <-chan time.Time
+	busy := false // the tick comes within a second
 
 	for {
+		// A tick that is due stays as it is, or a steady stream of reports could put it off for ever.
+		if tick == nil || !busy && d.hasTimedWork() {
+			busy = d.hasTimedWork()
+			tick = sleep.Tick(sleep.SlowUnless(busy, tickInterval))
+		}
+
 		select {
 		case <-d.host.Stopping:
 			return
@@ -176,7 +184,7 @@ func (d *Director) loop() {
 		case err := <-d.saver.done:
 			d.finishSave(err)
 		case <-tick:
-			tick = sleep.Tick(tickInterval)
+			tick = nil
 			d.tick()
 		}
 	}
@@ -244,6 +252,23 @@ func (d *Director) tick() {
 
 	d.reconcile()
 	d.save()
+}
+
+// hasTimedWork reports whether tick has more to do than to look for lost services.
+func (d *Director) hasTimedWork() bool {
+	if d.unsaved || d.dataPathErr != nil || d.guardState.Active() {
+		return true
+	}
+
+	for _, o := range d.overrides {
+		if !o.Empty() && !o.Until.IsZero() {
+			return true
+		}
+	}
+
+	return slices.ContainsFunc(d.pools, func(p *poolState) bool {
+		return len(p.refused) > 0 || p.changesWithTime() || p.vs.HASuspend
+	})
 }
 
 // checkAt returns the configuration of the check that ref locates.

@@ -15,7 +15,7 @@ import (
 func (d *Director) AfterRepair(f func()) { d.onRepair = f }
 
 // verifyInterval is how often the director checks that its services are still in the data path.
-const verifyInterval = 5 * time.Second
+const verifyInterval = 2 * sleep.Slow
 
 // repair adds all services again if they have disappeared, for example because the data path was unloaded.
 func (d *Director) repair(now time.Time) {

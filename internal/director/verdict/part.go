@@ -63,11 +63,7 @@ func (p *Part) Run(ctx context.Context) error {
 			p.host.Emit(e)
 		}
 
-		tick := time.Second
-		if len(s.Verdict.Problems) == 0 {
-			tick = sleep.Slow
-		}
-
+		tick := sleep.SlowUnless(len(s.Verdict.Problems) > 0, time.Second)
 		interval = sleep.Paced(tick, min(20*time.Since(began), longestInterval))
 	}
 }

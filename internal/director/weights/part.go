@@ -57,8 +57,10 @@ func (p *Part) Status() any { return nil }
 // Run adjusts the weights until ctx ends. Each run starts from the full weights.
 func (p *Part) Run(ctx context.Context) (err error) {
 	var servers map[status.ServerID]*server
-	for err == nil && sleep.ToTick(ctx, roundEvery) == nil {
-		if p.wanted.Load() || len(servers) > 0 {
+	inUse := func() bool { return p.wanted.Load() || len(servers) > 0 }
+
+	for err == nil && sleep.ToTick(ctx, sleep.SlowUnless(inUse(), roundEvery)) == nil {
+		if inUse() {
 			servers, err = p.round(ctx, time.Now(), servers)
 		}
 	}

@@ -36,6 +36,8 @@ func (h *Resources) lifetime() time.Duration {
 
 // A leaseTable holds the addresses that need renewing.
 type leaseTable struct {
+	added chan struct{} // signals a new lease
+
 	mu        sync.Mutex // also held across kernel calls, or a renewal could bring back a deleted address
 	all       map[Address]*leaseState
 	lastError string // the last error logged
@@ -101,6 +103,7 @@ func (k *Manager) addAddresses(items []*item[Lease]) []Result {
 		x.owner = owner.Name
 		x.lasts = owner.Lasts
 		x.lifetime = a.Lifetime
+		signal(l.added)
 	}
 
 	return results
@@ -122,9 +125,25 @@ func (k *Manager) deleteAddresses(items []*item[Lease]) []Result {
 // renew renews leases until ctx ends. It has its own goroutine, so that slow work on routes, rules
 // or the data path can't delay it.
 func (k *Manager) renew(ctx context.Context) {
-	for sleep.ToTick(ctx, renewInterval) == nil {
+	for k.leases.await(ctx) && sleep.ToTick(ctx, renewInterval) == nil {
 		k.renewDue(time.Now())
 	}
+}
+
+// await returns true as soon as there may be a lease, or false when ctx ends.
+func (l *leaseTable) await(ctx context.Context) bool {
+	l.mu.Lock()
+	empty := len(l.all) == 0
+	l.mu.Unlock()
+
+	if empty {
+		select {
+		case <-l.added:
+		case <-ctx.Done():
+		}
+	}
+
+	return ctx.Err() == nil
 }
 
 func (k *Manager) renewDue(now time.Time) {

@@ -14,9 +14,10 @@ import (
 // Options holds a Manager's dependencies and callbacks.
 type Options struct {
 	Kernel Kernel
-	// OnOwnership, if set, is called with all resources on each change, and otherwise once a second. changed means that
-	// resources have just been removed or are about to be added, or that their VMACs have changed.
-	OnOwnership func(all []Ownership, changed bool)
+	// OnOwnership, if set, is called with all resources on each change, and at least every two seconds. changed means that
+	// resources have just been removed or are about to be added, or that their VMACs have changed. After an error, which
+	// the callback reports itself, the next call comes within a second.
+	OnOwnership func(all []Ownership, changed bool) error
 	Log         func(text string)
 }
 
@@ -58,6 +59,7 @@ type Manager struct {
 	activeLimits  []RateLimit
 	lastSent      map[string]time.Time // the last announcement, by interface or RateLimit group, and family
 	lastNotified  time.Time            // when OnOwnership was last called
+	notifyFailed  bool                 // that call has returned an error
 
 	leases leaseTable
 }
@@ -79,7 +81,7 @@ func NewManager(o Options) *Manager {
 		changed:    make(chan struct{}, 1),
 		lastSent:   map[string]time.Time{},
 		lastAdvert: map[string]time.Time{},
-		leases:     leaseTable{all: map[Address]*leaseState{}},
+		leases:     leaseTable{added: make(chan struct{}, 1), all: map[Address]*leaseState{}},
 	}
 }
 
@@ -199,17 +201,19 @@ func (k *Manager) touch() {
 	k.wake()
 }
 
-func (k *Manager) wake() {
+func (k *Manager) wake() { signal(k.changed) }
+
+func signal(c chan<- struct{}) {
 	select {
-	case k.changed <- struct{}{}:
+	case c <- struct{}{}:
 	default: // a wake-up is already pending
 	}
 }
 
 const (
-	// reconcileInterval is how often the Manager retries failures, and checks the sysctls, for
-	// which the kernel sends no notices.
-	reconcileInterval = time.Second
+	// retryInterval is how often the Manager retries failures, and checks the filter of no_accept. Otherwise it checks
+	// at sleep.Slow, for the sysctls: the kernel sends no notices for them.
+	retryInterval = time.Second
 	// repairDelay is the time from a change on the host to its repair. It lets a command such as
 	// ifdown finish, and bounds the work on a host whose routes change all the time.
 	repairDelay = 100 * time.Millisecond
@@ -219,7 +223,7 @@ const (
 func (k *Manager) Run(ctx context.Context) {
 	hostChanged, err := k.options.Kernel.Watch()
 	if err != nil {
-		k.options.Log("addresses, routes and rules are checked only once a second: " + err.Error())
+		k.options.Log("addresses, routes and rules are checked only every two seconds: " + err.Error())
 	}
 	defer k.options.Kernel.Close()
 

@@ -25,7 +25,7 @@ func runManager(t *testing.T, what func(*Manager, *fakeKernel)) (notes string) {
 		kernel := &fakeKernel{begin: time.Now(), has: map[string]bool{}, signal: make(chan struct{})}
 		k := NewManager(Options{
 			Kernel: kernel,
-			OnOwnership: func(all []Ownership, changed bool) {
+			OnOwnership: func(all []Ownership, changed bool) error {
 				kernel.mu.Lock()
 				defer kernel.mu.Unlock()
 
@@ -37,6 +37,8 @@ func runManager(t *testing.T, what func(*Manager, *fakeKernel)) (notes string) {
 				if changed {
 					kernel.notes = append(kernel.notes, text)
 				}
+
+				return nil
 			},
 			Log: func(text string) {
 				kernel.mu.Lock()

@@ -18,7 +18,7 @@ import (
 func (k *Manager) reconcile(now time.Time) (next time.Time) {
 	desired, needsPlan, ownershipChanged := k.snapshot()
 	if !needsPlan && k.filter == nil {
-		return now.Add(reconcileInterval) // without a configuration, we can't tell a leftover from what is wanted
+		return now.Add(retryInterval) // without a configuration, we can't tell a leftover from what is wanted
 	}
 
 	// Routes take long to apply, so reconcileRoutes skips them unless a step sets routesDue, or a retry is due.
@@ -69,7 +69,16 @@ func (k *Manager) reconcile(now time.Time) (next time.Time) {
 	}
 
 	k.publishProblems()
-	return sleep.Next(k.lastNotified, reconcileInterval)
+	return k.nextPass()
+}
+
+// nextPass returns when the next pass is due if nothing changes.
+func (k *Manager) nextPass() time.Time {
+	failing := k.addresses.failing() || k.vmacs.failing() || k.routes.failing() ||
+		k.filterFailure.Error != "" || !k.swept || k.notifyFailed
+	guarding := len(k.filter.Addresses) > 0 // flushing nftables removes the rules of no_accept
+
+	return sleep.Next(k.lastNotified, sleep.SlowUnless(failing || guarding, retryInterval))
 }
 
 // owned returns the addresses, VMACs and routes that this host should hold, grouped by virtual router.
@@ -144,9 +153,9 @@ func (k *Manager) reconcileVMACs(now time.Time) (changed bool) {
 }
 
 // notifyOwnership tells the OnOwnership callback which virtual routers' addresses this host should
-// hold. It does so at once after a change, and otherwise once per reconcileInterval.
+// hold. It does so at once after a change, and otherwise at each regular pass.
 func (k *Manager) notifyOwnership(changed bool, now time.Time) {
-	if !changed && now.Before(sleep.Next(k.lastNotified, reconcileInterval)) {
+	if !changed && now.Before(k.nextPass()) {
 		return
 	}
 
@@ -160,7 +169,7 @@ func (k *Manager) notifyOwnership(changed bool, now time.Time) {
 		all = append(all, Ownership{r.Resources, r.owned})
 	}
 
-	k.options.OnOwnership(all, changed)
+	k.notifyFailed = k.options.OnOwnership(all, changed) != nil
 }
 
 // reconcileAddresses adds the missing addresses. It schedules an announcement for each address that
@@ -217,5 +226,5 @@ func (k *Manager) reconcileRoutes(now time.Time) {
 
 // shouldRetryRoutes reports whether adding or removing a route has failed, and the pause after that attempt is over.
 func (k *Manager) shouldRetryRoutes(now time.Time) bool {
-	return k.routes.failing() && now.Sub(k.routesTried) >= reconcileInterval/2
+	return k.routes.failing() && now.Sub(k.routesTried) >= retryInterval/2
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/drover-lvs/drover/internal/sys/loop"
+	"github.com/drover-lvs/drover/internal/sys/sleep"
 )
 
 // A Conn sends and receives adverts on one interface. Socket, AHSocket and VMACSocket implement it.
@@ -181,7 +182,7 @@ func (r *Runner) tick(now time.Time) {
 	r.runActions()
 
 	if !now.Before(r.alarmsDue) {
-		r.alarmsDue = now.Add(alarmInterval)
+		r.alarmsDue = sleep.Next(now, sleep.SlowUnless(len(r.routers) > 0, alarmInterval))
 		for _, vr := range r.routers {
 			r.checkAlarms(vr)
 		}

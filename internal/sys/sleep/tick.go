@@ -11,6 +11,14 @@ const Quick = 400 * time.Millisecond
 // Slow is the interval of polls for rare faults that the kernel does not report, such as a changed sysctl.
 const Slow = 2 * time.Second
 
+// SlowUnless returns the interval of a poll that slows down while it has nothing to do.
+func SlowUnless(busy bool, interval time.Duration) time.Duration {
+	if busy {
+		return interval
+	}
+	return Slow
+}
+
 // Next returns the first tick of an interval after t. Ticks are multiples of the interval on the
 // wall clock, so all polls of a process wake it together: waking costs more than most polls do.
 // Ticks of less than a second start anew each second.
