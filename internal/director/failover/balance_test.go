@@ -36,7 +36,10 @@ func TestBalance(t *testing.T) {
 	r.host.Log = slog.New(slog.DiscardHandler)
 	r.changes = make(chan vrrp.Change, 8)
 	owned := func(resources []announce.Ownership, changed bool) {
-		r.updateDataPath(resources, changed)
+		if err := r.updateDataPath(resources, changed); !errors.Is(err, failure) {
+			t.Errorf("got the error %v, want %v", err, failure)
+		}
+
 		for range len(r.changes) {
 			c := <-r.changes
 			notes = append(notes, fmt.Sprint(c.Name, " ", c.Alarm.What, " ", c.Alarm.Over))
