@@ -87,6 +87,20 @@ func TestCalmAgentShowsNewPositions(t *testing.T) {
 	play(t, command, []scenario{{"db2 of 3", "", "true 0 0", ""}})
 }
 
+func TestInspectionReplacesPingedPosition(t *testing.T) {
+	command := func(ctx context.Context, s *site) (any, error) {
+		w := s.calmDown(ctx)
+		s.watchRound(ctx, w)
+		pinged := s.servers[2].position().String()
+
+		time.Sleep(watchEvery)
+		s.probeAll(ctx)
+		return s.servers[2].position().String() != pinged, nil
+	}
+
+	play(t, command, []scenario{{"db2 of 3", "", "true", ""}})
+}
+
 func TestCalmAgentNoticesFaults(t *testing.T) {
 	const (
 		atOnce = 1                              // round
