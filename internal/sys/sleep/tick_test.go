@@ -53,7 +53,7 @@ func TestElapsed(t *testing.T) {
 	}
 }
 
-func TestSlowUnless(t *testing.T) {
+func TestIdlePollSlowsDown(t *testing.T) {
 	for busy, want := range map[bool]time.Duration{true: Quick, false: Slow} {
 		if got := SlowUnless(busy, Quick); got != want {
 			t.Errorf("busy %t: got %v, want %v", busy, got, want)
