@@ -2,7 +2,7 @@
 # packages.sh VERSION ARCH... : write .deb and .rpm into bin/packages, from what install.sh installs.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-nfpm="go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.2"
+nfpm="go run github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.49.1"
 out=$PWD/bin/packages
 export VERSION=$1 ARCH PROGRAM IPVSADM_PROGRAM PAGES=$out/pages
 shift
