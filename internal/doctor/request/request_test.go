@@ -177,6 +177,9 @@ func TestSendUDP(t *testing.T) {
 				}
 
 				must.Run(t, "ip", "address", "replace", site.vip, "dev", "lo")
+
+				// A kernel worker adds an IPv6 address's local route later. Until then, the address is unreachable.
+				must.Eventually(t, "the host has the VIP", func() bool { return must.Get(readHost(addr(site.vip))).hasVIP })
 			}
 		})
 	}
