@@ -25,6 +25,10 @@ func TestHelpFitsTerminal(t *testing.T) {
 			t.Errorf("%s: no usage in the help:\n%s", cmd.CommandPath(), out.String())
 		}
 
+		if strings.Contains(out.String(), "[=true|false]") {
+			t.Errorf("%s: a switch shows its values:\n%s", cmd.CommandPath(), out.String())
+		}
+
 		for line := range strings.Lines(out.String()) {
 			if n := utf8.RuneCountInString(strings.TrimSuffix(line, "\n")); n > ui.ScreenWidth {
 				t.Errorf("%s: a line of the help has %d columns, want at most %d: %s",

@@ -75,7 +75,7 @@ func wrapHelp(root *cobra.Command) {
 		wrapped := text.String()
 		for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
 			long := flags.FlagUsages()
-			short := flags.FlagUsagesWrapped(ui.ScreenWidth)
+			short := withPlainSwitches(flags).FlagUsagesWrapped(ui.ScreenWidth)
 			wrapped = strings.Replace(wrapped, strings.TrimRight(long, "\n"), strings.TrimRight(short, "\n"), 1)
 		}
 
@@ -83,6 +83,23 @@ func wrapHelp(root *cobra.Command) {
 			fmt.Fprintln(out, wrapHelpLine(strings.TrimSuffix(line, "\n")))
 		}
 	})
+}
+
+// withPlainSwitches returns a copy of flags whose help shows a switch as "--json", not as "--json[=true|false]".
+func withPlainSwitches(flags *pflag.FlagSet) *pflag.FlagSet {
+	plain := pflag.NewFlagSet(flags.Name(), pflag.ContinueOnError)
+	plain.SortFlags = flags.SortFlags
+
+	flags.VisitAll(func(f *pflag.Flag) {
+		shown := *f
+		if f.Value.Type() == "bool" {
+			shown.Value = struct{ pflag.Value }{f.Value} // hides the method IsBoolFlag
+		}
+
+		plain.AddFlag(&shown)
+	})
+
+	return plain
 }
 
 // wrapHelpLine wraps a line of help to ui.ScreenWidth. A row of a two-column list continues in its
