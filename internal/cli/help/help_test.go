@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/pflag"
+
 	"github.com/drover-lvs/drover/test/clitest"
 )
 
@@ -16,4 +18,15 @@ func TestWrapHelpLine(t *testing.T) {
 	} {
 		clitest.Equal(t, line, want, wrapHelpLine(line))
 	}
+}
+
+func TestPlainSwitchesKeepTheirOrder(t *testing.T) {
+	flags := pflag.NewFlagSet("load", pflag.ContinueOnError)
+	flags.SortFlags = false
+	flags.Bool("json", false, "print JSON")
+	flags.Int("clients", 4, "how many")
+
+	want := "      --json          print JSON\n" +
+		"      --clients int   how many (default 4)\n"
+	clitest.Equal(t, "the help", want, withPlainSwitches(flags).FlagUsages())
 }
