@@ -12,6 +12,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/manual"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -52,7 +53,7 @@ const vaultState = "find /srv/vault -printf '%p %T@ %s\\n' | sort | md5sum"
 
 // TestSoakDeployBadDay types the guide's page while visitors post. It destroys the site's three machines.
 func TestSoakDeployBadDay(t *testing.T) {
-	blocks := blocksOf(t, "bad-day.md")
+	blocks := manual.Scripts(t, "../../docs/guide/bad-day.md")
 	keygen, err := exec.LookPath("age-keygen")
 	must.NoError(t, err)
 

@@ -14,6 +14,7 @@ import (
 	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/internal/lab/debian"
 	"github.com/drover-lvs/drover/internal/lab/lamp"
+	"github.com/drover-lvs/drover/test/manual"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -41,7 +42,7 @@ done`
 
 // TestSoakDeployFirstMonth types the guide's page while visitors post, and looks at what each block has done.
 func TestSoakDeployFirstMonth(t *testing.T) {
-	blocks := blocksOf(t, "first-month.md")
+	blocks := manual.Scripts(t, "../../docs/guide/first-month.md")
 	keygen, err := exec.LookPath("age-keygen")
 	must.NoError(t, err)
 

@@ -69,18 +69,6 @@ func deployByReadme(t *testing.T, machines int, preinstalled bool) lamp.Site {
 	return s
 }
 
-// blocksOf returns the blocks of commands on a page of the guide.
-func blocksOf(t *testing.T, page string) (blocks []string) {
-	text, err := os.ReadFile("../../docs/guide/" + page)
-	must.NoError(t, err)
-
-	for _, found := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
-		blocks = append(blocks, found[1])
-	}
-
-	return blocks
-}
-
 // bareMachines boots servers that have nothing but SSH, or also Debian's packages for WordPress.
 func bareMachines(t *testing.T, name string, servers int, release debian.Release, preinstalled bool) lamp.Site {
 	t.Helper()

@@ -3,10 +3,10 @@
 package packages
 
 import (
-	"os"
-	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/manual"
 )
 
 // TestReadme types README's commands for a server, on a machine where Debian's keepalived holds the VIP.
@@ -26,14 +26,7 @@ func testReadme(t *testing.T, n *network) {
 // commandsOf returns the first block below a heading of a page.
 func commandsOf(t *testing.T, page, heading string) string {
 	t.Helper()
-
-	text, err := os.ReadFile("../../" + page)
-	block := regexp.MustCompile("(?s)## " + heading + "\n.*?```\n(.*?)```").FindSubmatch(text)
-	if block == nil {
-		t.Fatalf("%s has no commands below %q (%v)", page, heading, err)
-	}
-
-	return string(block[1])
+	return manual.Below(t, "../../"+page, heading)[0].Text()
 }
 
 // followReadme types README's commands for a server.

@@ -8,12 +8,13 @@ import (
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/manual"
 	"github.com/drover-lvs/drover/test/tier"
 )
 
 // play types a transcript, written as in the guide.
 func (r *reader) play(transcript string) {
-	for _, c := range (fence{lines: strings.Split(strings.TrimSpace(transcript), "\n")}).commands() {
+	for _, c := range (fence{manual.Block{Lines: strings.Split(strings.TrimSpace(transcript), "\n")}}).commands() {
 		r.do(c)
 	}
 }

@@ -1,12 +1,13 @@
 package system
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/drover-lvs/drover/test/manual"
 )
 
 const guide = "../../docs/guide/"
@@ -70,15 +71,10 @@ func guidePages(t *testing.T) []string {
 	return names
 }
 
-// A fence is a fenced block of a page. CONTRIBUTING.md describes the marks.
-type fence struct {
-	line  int               // where it begins
-	marks map[string]string // from the comments before it
-	lines []string
-}
+// A fence is a fenced block of a page.
+type fence struct{ manual.Block }
 
 var (
-	fenceMark = regexp.MustCompile(`^<!-- (file|on|first|varies|not typed): (.+) -->$`)
 	prompt    = regexp.MustCompile(`^([a-z][a-z0-9]*)?# (.+)`)
 	remark    = regexp.MustCompile(`(^| +)# .*`)
 	shellLine = regexp.MustCompile(`^(\$|(bin/)?drover|ipvsadm\S*|ip|sysctl|systemctl|apt\S*|make|curl|ssh|scp|bash|sudo) [^{]`)
@@ -87,27 +83,9 @@ var (
 func readFences(t *testing.T, page string) []fence {
 	t.Helper()
 
-	text, err := os.ReadFile(guide + page)
-	if err != nil {
-		t.Fatal(err)
-	}
-
 	var all []fence
-	inside := false
-	marks := map[string]string{}
-	for i, line := range strings.Split(string(text), "\n") {
-		switch mark := fenceMark.FindStringSubmatch(line); {
-		case strings.HasPrefix(line, "```"):
-			inside = !inside
-			if inside {
-				all = append(all, fence{line: i + 1, marks: marks})
-				marks = map[string]string{}
-			}
-		case inside:
-			all[len(all)-1].lines = append(all[len(all)-1].lines, strings.TrimRight(line, " "))
-		case mark != nil:
-			marks[mark[1]] = mark[2]
-		}
+	for _, b := range manual.Blocks(t, guide+page) {
+		all = append(all, fence{b})
 	}
 
 	return all
@@ -124,12 +102,12 @@ func (c typed) String() string { return c.node + "# " + c.command }
 
 // commands returns what a reader types for a block.
 func (f fence) commands() (all []typed) {
-	if first := f.marks["first"]; first != "" {
+	if first := f.Marks["first"]; first != "" {
 		all = append(all, typed{command: first, anyOutput: true})
 	}
 
-	for node := range strings.FieldsSeq(f.marks["on"]) {
-		for _, line := range f.lines {
+	for node := range strings.FieldsSeq(f.Marks["on"]) {
+		for _, line := range f.Lines {
 			if command := remark.ReplaceAllString(line, ""); command != "" {
 				all = append(all, typed{node: node, command: command, anyOutput: true})
 			}
@@ -140,9 +118,9 @@ func (f fence) commands() (all []typed) {
 		return all
 	}
 
-	for _, line := range f.lines {
+	for _, line := range f.Lines {
 		if p := prompt.FindStringSubmatch(line); p != nil {
-			all = append(all, typed{node: p[1], command: p[2], anyOutput: f.marks["varies"] != ""})
+			all = append(all, typed{node: p[1], command: p[2], anyOutput: f.Marks["varies"] != ""})
 		} else {
 			all[len(all)-1].printed = append(all[len(all)-1].printed, line)
 		}
@@ -153,9 +131,9 @@ func (f fence) commands() (all []typed) {
 
 // isTranscript reports whether a block has prompts and output.
 func (f fence) isTranscript() bool {
-	return len(f.lines) > 0 && prompt.MatchString(f.lines[0]) && f.marks["file"] == "" && f.marks["on"] == ""
+	return len(f.Lines) > 0 && prompt.MatchString(f.Lines[0]) && f.Marks["file"] == "" && f.Marks["on"] == ""
 }
 
 func (f fence) hasCommands() bool {
-	return slices.ContainsFunc(f.lines, func(line string) bool { return shellLine.MatchString(line) || prompt.MatchString(line) })
+	return slices.ContainsFunc(f.Lines, func(line string) bool { return shellLine.MatchString(line) || prompt.MatchString(line) })
 }

@@ -49,25 +49,25 @@ func follow(t *testing.T, page string) {
 	r := newReader(t)
 	for _, f := range readFences(t, page) {
 		switch {
-		case f.marks["not typed"] != "":
+		case f.Marks["not typed"] != "":
 			continue
-		case f.marks["file"] != "":
-			r.save(f.marks["file"], f.lines)
+		case f.Marks["file"] != "":
+			r.save(f.Marks["file"], f.Lines)
 		case f.hasCommands() && len(f.commands()) == 0:
-			t.Errorf("%s:%d: give these commands prompts, or the mark <!-- not typed: REASON -->", page, f.line)
+			t.Errorf("%s:%d: give these commands prompts, or the mark <!-- not typed: REASON -->", page, f.Line)
 		}
 
 		var fresh []string
 		for _, c := range f.commands() {
 			printed := r.do(c)
-			if c.command != f.marks["first"] {
+			if c.command != f.Marks["first"] {
 				fresh = append(append(fresh, c.String()), printed...)
 			}
 		}
 
 		if *update && f.isTranscript() {
-			rewriteFence(t, page, f.lines, fresh)
-			rewriteFence(t, "zh/"+page, f.lines, fresh)
+			rewriteFence(t, page, f, fresh)
+			rewriteFence(t, "zh/"+page, f, fresh)
 		}
 	}
 
@@ -76,13 +76,21 @@ func follow(t *testing.T, page string) {
 	}
 }
 
-func rewriteFence(t *testing.T, page string, old, fresh []string) {
+func rewriteFence(t *testing.T, page string, f fence, fresh []string) {
 	t.Helper()
 
-	block := func(lines []string) string { return "\n" + strings.Join(lines, "\n") + "\n```" }
+	block := func(lines []string) string {
+		var text strings.Builder
+		for _, line := range lines {
+			text.WriteString(strings.TrimRight("\n"+f.Indent+line, " "))
+		}
+
+		return text.String() + "\n" + f.Indent + "```"
+	}
+
 	text, err := os.ReadFile(guide + page)
 	if err == nil {
-		err = os.WriteFile(guide+page, []byte(strings.Replace(string(text), block(old), block(fresh), 1)), 0o644)
+		err = os.WriteFile(guide+page, []byte(strings.Replace(string(text), block(f.Lines), block(fresh), 1)), 0o644)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -95,11 +103,11 @@ func TestGuideInChinese(t *testing.T) {
 
 	lines := func(page string) (all []string) {
 		for _, f := range readFences(t, page) {
-			if !f.hasCommands() && f.marks["file"] == "" {
+			if !f.hasCommands() && f.Marks["file"] == "" {
 				continue
 			}
 
-			for _, line := range f.lines {
+			for _, line := range f.Lines {
 				if !f.isTranscript() {
 					line = remark.ReplaceAllString(line, "")
 				}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/drover-lvs/drover/test/manual"
 	"github.com/drover-lvs/drover/test/must"
 )
 
@@ -39,13 +40,10 @@ func TestFaultyFiles(t *testing.T) {
 }
 
 func TestFilesOfTheGuide(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/guide/console.md")
-	must.NoError(t, err)
-
 	var file string
-	for block := range strings.SplitSeq(string(page), "```\n") {
-		if strings.HasPrefix(block, "ldap {") || strings.HasPrefix(block, "kerberos {") {
-			file += block
+	for _, b := range manual.Blocks(t, "../../../docs/guide/console.md") {
+		if b.Lines[0] == "ldap {" || b.Lines[0] == "kerberos {" {
+			file += b.Text()
 		}
 	}
 

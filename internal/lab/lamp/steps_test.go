@@ -14,6 +14,7 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"github.com/drover-lvs/drover/internal/lab"
+	"github.com/drover-lvs/drover/test/manual"
 )
 
 // TestGuide checks that the lab types all that the pages print, on the same machines and in the
@@ -21,17 +22,8 @@ import (
 func TestGuide(t *testing.T) {
 	commands := setup + chapters(wordPress) + chapters(https) + chapters(recovery)
 	for _, page := range []string{"lamp.md", "zh/lamp.md"} {
-		text, err := os.ReadFile("../../../docs/guide/" + page)
-		if err != nil {
-			t.Fatal(err)
-		}
-
-		var printed strings.Builder
-		for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllSubmatch(text, -1) {
-			printed.Write(block[1])
-		}
-
-		if diff := cmp.Diff(parseSteps(commands), parseSteps(printed.String()), cmp.AllowUnexported(Step{}), cmpopts.IgnoreFields(Step{}, "Chapter")); diff != "" {
+		printed := strings.Join(manual.Scripts(t, "../../../docs/guide/"+page), "")
+		if diff := cmp.Diff(parseSteps(commands), parseSteps(printed), cmp.AllowUnexported(Step{}), cmpopts.IgnoreFields(Step{}, "Chapter")); diff != "" {
 			t.Errorf("%s (-lab +page):\n%s", page, diff)
 		}
 	}
