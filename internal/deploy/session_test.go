@@ -120,6 +120,25 @@ func TestStatus(t *testing.T) {
 	}
 }
 
+func TestStatusOfAMachineWithoutTheSite(t *testing.T) {
+	for name, row := range map[string]struct {
+		facts survey.Facts
+		want  string
+	}{
+		"a new machine": {survey.Facts{}, "rs11 is not in the site: run drover deploy apply."},
+		"after remove":  {survey.Facts{Removed: true}, "The site was removed from rs11. Reinstall that machine before you deploy to it again."},
+	} {
+		v := session()
+		v.contacts[0].facts = row.facts
+
+		var s Status
+		s.add(v.Site, v.contacts[0], "")
+		if diff := cmp.Diff([]string{row.want}, s.Problems); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
+	}
+}
+
 func TestStatusWithoutBackup(t *testing.T) {
 	for _, answer := range []string{"", "backups", `backups [{"id": "a"}]`} { // the last backup can't be read
 		v := session()
