@@ -57,7 +57,8 @@ func (r *recipe) rootPassword() plan.Plan {
 }
 
 // temporaryFolder keeps MariaDB's temporary tables out of /tmp, which PHP and every user can fill, and which is often small.
-// It counts from the server's next start. The owner's own tmpdir wins, because this file's name sorts before Debian's.
+// It counts from the server's next start, so it must come before init, which restarts a new server. The owner's own tmpdir
+// wins, because this file's name sorts before Debian's.
 func (r *recipe) temporaryFolder() plan.Plan {
 	if r.MySQL() || r.App == site.Existing {
 		return nil
