@@ -30,7 +30,9 @@ var typedPages = []string{
 	"proxy-import.md",
 	"https.md",
 	"proxy.md",
+	"proxy-patterns.md",
 	"schedulers.md",
+	"scripting.md",
 }
 
 // pagesTestedElsewhere need machines with disks of their own. Each has the package that runs its commands.
