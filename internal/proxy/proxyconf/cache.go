@@ -27,13 +27,13 @@ var cacheTable = strict(keyword.Table[model.Cache]{
 		Read:    readLifetime,
 		Help:    "For responses with these statuses that state no lifetime. Without a status, for all others that may be stored",
 	},
-	keyword.Of("vary", "TEMPLATE", "Only requests with the same text share a response", oneTemplate, func(c *model.Cache) *model.Template {
+	keyword.Of("vary", "TEMPLATE", "Requests share a response only if this template gives the same text for them", oneTemplate, func(c *model.Cache) *model.Template {
 		return &c.Key
 	}),
-	switchesRow("bypass", "The request goes to the server if a text is neither empty nor 0", func(c *model.Cache) *[]model.Template {
+	switchesRow("bypass", "The request goes to the server if one of these templates gives a text that is neither empty nor 0", func(c *model.Cache) *[]model.Template {
 		return &c.Bypass
 	}),
-	switchesRow("no_store", "The response is not stored if a text is neither empty nor 0", func(c *model.Cache) *[]model.Template {
+	switchesRow("no_store", "The response is not stored if one of these templates gives a text that is neither empty nor 0", func(c *model.Cache) *[]model.Template {
 		return &c.NoStore
 	}),
 	{

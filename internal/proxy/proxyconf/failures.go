@@ -20,11 +20,11 @@ var failureRows = keyword.Table[pool]{
 		"`timeout`, `malformed`; or `never`. Default: all but `malformed`", failures, func(p *pool) *[]model.Failure {
 		return &p.RetryWhen
 	}),
-	keyword.Of("retry_methods", "idempotent|all", "Repeats more than GET and HEAD: all methods but POST, PATCH and LOCK, or those too. "+
+	keyword.Of("retry_methods", "idempotent|all", "Repeats more than GET and HEAD. `idempotent` is every method but POST, PATCH and LOCK; `all` includes these three. "+
 		"A body above 64 KiB that is not buffered is never repeated", retryMethods, func(p *pool) *model.Methods {
 		return &p.RetryMethods
 	}),
-	keyword.Of("retry_server", "same|any", "Repeats a request on the server that has failed it: always, or once it has tried all. "+
+	keyword.Of("retry_server", "same|any", "Repeats a request on the server that has failed it: always with `same`, and with `any` once the request has tried all servers. "+
 		"A failed connect still moves on. Default: never", retryServer, func(p *pool) *model.RetryServer {
 		return &p.RetryServer
 	}),

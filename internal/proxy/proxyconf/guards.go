@@ -17,7 +17,7 @@ var guardRows = slices.Concat(keyword.Table[block]{
 	networksRow("deny", "These clients get 403, even if `allow` has them. `all` is everyone", func(b *block) *[]netip.Prefix {
 		return &b.Guards.Deny
 	}),
-	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER] [queue NUMBER] [zone NAME] [once]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429; with `queue`, so many wait for their turn. Limits with the same zone and rate count together. `once` skips a request that a limit has counted before a reroute", Read: readLimit},
+	{Name: "limit", Values: "NUMBER/TIME [burst NUMBER] [queue NUMBER] [zone NAME] [once]", Help: "Each client's rate, such as 5/s or 100/10min. Requests above it get 429. `burst` is how many may come at once, by default the rate's NUMBER. With `queue`, that many more wait for their turn. Limits with the same zone and rate count together. `once` skips a request that a limit has counted before a reroute", Read: readLimit},
 	{Name: "max_body", Values: "SIZE", Help: "Larger requests get 413. A block's size replaces the site's; of several blocks, the smallest counts", Read: readMaxBody},
 	keyword.Of("exclusive", "[on|off]", "Keeps the block's guards away from the requests that an earlier block matches, as nginx's locations do", (*line).Switch,
 		func(b *block) *bool { return &b.Guards.Exclusive }),

@@ -20,14 +20,14 @@ var reuseRow = keyword.OptionalBlock("reuse", "off|{ ... }", "How connections to
 	}, nil)
 
 var reuseTable = strict(keyword.Table[model.Reuse]{
-	keyword.Of("idle_timeout", "TIME", "How long one may be idle. Keep it below the servers' own time, or a POST may meet a closing connection. Default: 4s, and 30s for http2", timeout,
+	keyword.Of("idle_timeout", "TIME", "How long a connection may be idle. Keep it below the servers' own time, or a POST may meet a closing connection. Default: 4s, and 30s for http2", timeout,
 		func(r *model.Reuse) *time.Duration { return &r.IdleTimeout }),
-	keyword.Number("max_idle", "NUMBER", "How many to one server may be idle. Default: 1024", 1, 1<<16, func(r *model.Reuse) *int {
+	keyword.Number("max_idle", "NUMBER", "How many connections to one server may be idle. Default: 1024", 1, 1<<16, func(r *model.Reuse) *int {
 		return &r.MaxIdle
 	}),
-	keyword.Number("max_requests", "NUMBER", "How many requests one carries; not for http2. Default: no limit", 1, math.MaxInt32,
+	keyword.Number("max_requests", "NUMBER", "How many requests a connection carries; not for http2. Default: no limit", 1, math.MaxInt32,
 		func(r *model.Reuse) *int { return &r.MaxRequests }),
-	keyword.Switch("per_client", "Only the requests of one client's connection share one; not for http2", func(r *model.Reuse) *bool {
+	keyword.Switch("per_client", "A connection to a server carries only the requests of one client's connection; not for http2", func(r *model.Reuse) *bool {
 		return &r.PerClient
 	}),
 })
