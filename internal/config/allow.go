@@ -17,7 +17,8 @@ const maxAllowed = 4096
 
 var allowRows = keyword.Table[Builder]{
 	parse.Row("allow",
-		"Drover's own: only clients in these networks reach the virtual server; lines add up; its VIP needs no_accept",
+		"Drover's own: only clients in these networks reach the virtual server. The "+
+			"keyword may be repeated. The VIP's vrrp_instance needs no_accept",
 		showErrors((*Builder).readAllow)),
 }
 

@@ -56,7 +56,7 @@ var bfdKeywords = keyword.Table[Builder]{
 		milliseconds(1, func(b *Builder) *time.Duration { return &b.bfd.MinRx })),
 	parse.Row("min_tx", "interval of our packets in ms; 10 by default",
 		milliseconds(1, func(b *Builder) *time.Duration { return &b.bfd.MinTx })),
-	parse.Row("idle_tx", "interval of our packets in ms while the session is down; 1000 by default, and at least",
+	parse.Row("idle_tx", "interval of our packets in ms while the session is down; 1000 by default, which is also the minimum",
 		milliseconds(1000, func(b *Builder) *time.Duration { return &b.bfd.IdleTx })),
 	parse.Row("multiplier", "number of intervals without a packet until the neighbour counts as down; 5 by default",
 		parse.Int(1, 255, func(b *Builder) *int { return &b.bfd.Multiplier })),
@@ -69,15 +69,15 @@ var bfdKeywords = keyword.Table[Builder]{
 		parse.Int(-1, 255, func(b *Builder) *int { return &b.bfd.MaxHops })),
 	parse.Row("multihop", "of version 2.3: use UDP port 4784, as RFC 5883 says; set max_hops too",
 		parse.Bool(func(b *Builder) *bool { return &b.bfd.Multihop })),
-	parse.Row("weight", "N [reverse]: of track_bfd without one", func(b *Builder, s *syntax.Statement) {
+	parse.Row("weight", "N [reverse]: the weight for each track_bfd line that has no weight", func(b *Builder, s *syntax.Statement) {
 		if n, reverse, ok := b.Weight(s, s.Values(), 253); ok {
 			b.bfd.Weight = n
 			b.bfd.Reverse = reverse
 		}
 	}),
-	parse.Row("vrrp", "only for track_bfd; without vrrp and checker, the session is for both",
+	parse.Row("vrrp", "use the session only for track_bfd. With neither vrrp nor checker, it serves track_bfd and BFD_CHECK",
 		parse.Flag(func(b *Builder) *bool { return &b.bfd.ForVRRP })),
-	parse.Row("checker", "for BFD_CHECK", parse.Flag(func(b *Builder) *bool { return &b.bfd.ForServers })),
+	parse.Row("checker", "use the session for BFD_CHECK", parse.Flag(func(b *Builder) *bool { return &b.bfd.ForServers })),
 }
 
 // milliseconds returns a readFunc for a time in milliseconds, with up to three decimals.

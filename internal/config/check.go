@@ -88,7 +88,9 @@ var checkRows = keyword.Table[Builder]{
 	parse.Row("IMAP_CHECK", "Drover's own, as ldirectord has it", dialogReader("imap")),
 	parse.Row("POP_CHECK", "Drover's own, as ldirectord has it", dialogReader("pop")),
 	parse.Row("FTP_CHECK", "Drover's own, as ldirectord has it", dialogReader("ftp")),
-	parse.Row("SIMPLE_CHECK", "Drover's own: connect, send request, look for receive", dialogReader("simple")),
+	parse.Row("SIMPLE_CHECK",
+		"Drover's own: connects, sends the text of request, and expects an answer that matches receive",
+		dialogReader("simple")),
 }
 
 // checkReader returns the readFunc for the block of one kind of check. Messages call that block by the given name.

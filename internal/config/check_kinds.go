@@ -73,9 +73,9 @@ var datagramRows = keyword.Table[Builder]{
 		b.check.UDP.Reply = data
 		b.check.UDP.ReplyMask = mask
 	}),
-	parse.Row("min_reply_length", "only if require_reply has data",
+	parse.Row("min_reply_length", "applies only if require_reply names the reply's bytes",
 		parse.Int(0, 65507, func(b *Builder) *int { return &b.check.UDP.MinReply })),
-	parse.Row("max_reply_length", "only if require_reply has data",
+	parse.Row("max_reply_length", "applies only if require_reply names the reply's bytes",
 		parse.Int(0, 65507, func(b *Builder) *int { return &b.check.UDP.MaxReply })),
 }
 
@@ -112,7 +112,7 @@ var fileKeywords = keyword.Table[Builder]{
 
 // bfdCheckKeywords holds the keywords of BFD_CHECK, which has no timing settings.
 var bfdCheckKeywords = keyword.Table[Builder]{
-	parse.Row("name", "of a bfd_instance before", (*Builder).readBFDName),
+	parse.Row("name", "the name of a bfd_instance that stands earlier in the file", (*Builder).readBFDName),
 	parse.Row("alpha", "", func(b *Builder, s *syntax.Statement) {
 		if !b.check.invalid { // keepalived skips the rest of a check with a bad name
 			parse.OptionalBool(func(b *Builder) **bool { return &b.check.alpha })(b, s)
@@ -175,20 +175,28 @@ func allOnce(table keyword.Table[Builder]) keyword.Table[Builder] {
 }
 
 var dialogKeywords = allOnce(slices.Concat(keyword.Table[Builder]{
-	parse.Row("login", "", parse.Text(func(b *Builder) *string { return &b.check.Dialog.User })),
-	parse.Row("passwd password", "", parse.Text(func(b *Builder) *string { return &b.check.Dialog.Password })),
-	parse.Row("database", "", parse.Text(func(b *Builder) *string { return &b.check.Dialog.Database })),
-	parse.Row("request", "", func(b *Builder, s *syntax.Statement) {
-		if words := s.Escaped(); len(words) > 1 {
-			b.check.Dialog.Request = words[1]
-		}
-	}),
-	parse.Row("receive", "", func(b *Builder, s *syntax.Statement) {
-		if words := s.Escaped(); len(words) > 1 {
-			b.check.Dialog.Receive = words[1]
-		}
-	}),
-	parse.Row("tls", "", parse.Bool(func(b *Builder) *bool { return &b.check.Dialog.TLS })),
+	parse.Row("login",
+		"the user to log in as. For LDAP_CHECK, the name to bind as",
+		parse.Text(func(b *Builder) *string { return &b.check.Dialog.User })),
+	parse.Row("passwd password", "the user's password", parse.Text(func(b *Builder) *string { return &b.check.Dialog.Password })),
+	parse.Row("database",
+		"the database to use, for MYSQL_CHECK and PGSQL_CHECK. For REDIS_CHECK, the database's number",
+		parse.Text(func(b *Builder) *string { return &b.check.Dialog.Database })),
+	parse.Row("request",
+		"a query for MYSQL_CHECK and PGSQL_CHECK, one command for REDIS_CHECK, or the text that SIMPLE_CHECK sends",
+		func(b *Builder, s *syntax.Statement) {
+			if words := s.Escaped(); len(words) > 1 {
+				b.check.Dialog.Request = words[1]
+			}
+		}),
+	parse.Row("receive",
+		"a regular expression that the answer must match. For FTP, IMAP and POP, the answer is the greeting",
+		func(b *Builder, s *syntax.Statement) {
+			if words := s.Escaped(); len(words) > 1 {
+				b.check.Dialog.Receive = words[1]
+			}
+		}),
+	parse.Row("tls", "connect with TLS", parse.Bool(func(b *Builder) *bool { return &b.check.Dialog.TLS })),
 }, connectRows))
 
 func dialogReader(protocol string) readFunc {

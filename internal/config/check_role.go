@@ -23,7 +23,8 @@ var mysqlKeywords = allOnce(slices.Concat(roleRows, dialogKeywords))
 
 var roleRows = keyword.Table[Builder]{
 	parse.Row("role",
-		"Drover's own: writer passes the primary of drover mariadb; reader passes fresh replicas, or else the primary",
+		"Drover's own: writer or reader. With writer, only the primary of drover mariadb passes. With reader, "+
+			"the replicas within max_lag pass, or the primary if there is no such replica",
 		readRole),
 	parse.Row("max_lag", "Drover's own: seconds that a reader may be behind; default 5",
 		ownDuration(time.Second, func(b *Builder) **time.Duration { return &b.check.maxLag })),
@@ -31,7 +32,7 @@ var roleRows = keyword.Table[Builder]{
 		"Drover's own: seconds that new connections wait for a writer before they are refused; default 20",
 		ownDuration(0, func(b *Builder) **time.Duration { return &b.check.maxWait })),
 	parse.Row("admin_port",
-		"Drover's own: with a role, the port to ask while clients use up max_connections; default 3307",
+		"Drover's own: the port that a check with a role uses while clients use up max_connections; default 3307",
 		parse.Int(1, 65535, func(b *Builder) *int { return &b.check.adminPort })),
 	parse.Row("passwd_file", "Drover's own: a file with the password; with a role, "+rolePasswordFile+" by default",
 		parse.Text(func(b *Builder) *string { return &b.check.Dialog.PasswordFile })),

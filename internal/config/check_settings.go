@@ -69,8 +69,8 @@ func settingRows(retries int, at func(*Builder) *settings) keyword.Table[Builder
 		parse.Row("alpha", "", parse.OptionalBool(func(b *Builder) **bool { return &at(b).alpha })),
 		parse.Row("log_all_failures", "", parse.OptionalBool(func(b *Builder) **bool { return &at(b).logAll })),
 		parse.Row("check_via",
-			"Drover's own: vip sends the check's packets to the VIP and on to this server, like those "+
-				"of clients; server (the default) sends them to the server's address",
+			"Drover's own: vip or server. With vip, the check's packets go to the VIP and on to this server, as a "+
+				"client's packets do. With server, the default, they go to the server's address",
 			func(b *Builder, s *syntax.Statement) {
 				switch text := b.Text(s); text {
 				case "vip", "server":

@@ -15,7 +15,7 @@ type sslBuild struct {
 }
 
 var sslKeywords = keyword.Table[Builder]{
-	parse.Row("password", "of the key", sslWord(func(b *Builder) *string { return &b.ssl.password })),
+	parse.Row("password", "the password of the key", sslWord(func(b *Builder) *string { return &b.ssl.password })),
 	parse.Row("ca", "SSL_GET fails unless this CA has signed the server's certificate; keepalived verifies nothing",
 		func(b *Builder, s *syntax.Statement) {
 			sslWord(func(b *Builder) *string { return &b.ssl.ca })(b, s)

@@ -33,21 +33,24 @@ const clientCheckDelay = 10 * time.Second
 
 var clientCheckRows = keyword.Table[Builder]{
 	parse.Once("client_check",
-		"Drover's own: a URL with http, https, tls, mysql, smtp, dns or udp, which other directors or agents request through the VIP; a failure "+
-			"changes the verdict, but no pool",
+		"Drover's own: a URL that other directors or agents request through the VIP. Its scheme is http, "+
+			"https, tls, mysql, smtp, dns or udp. A failure shows in drover status, but takes no server out of "+
+			"the pool",
 		showErrors((*Builder).readClientCheck)),
 }
 
 var clientCheckKeywords = slices.Concat(keyword.Table[Builder]{
-	parse.Row("status_code", "as in url; default: 200-299", (*Builder).readStatus),
-	parse.Row("regex", "as in url", (*Builder).readRegex),
+	parse.Row("status_code", "the HTTP statuses that pass, as in the url block of HTTP_GET; default: 200-299", (*Builder).readStatus),
+	parse.Row("regex", "a regular expression that the page must match, as in the url block of HTTP_GET", (*Builder).readRegex),
 	parse.Row("regex_no_match", "", func(b *Builder, _ *syntax.Statement) { regex(b).Not = true }),
-	parse.Row("connect_timeout", "for each step, up to 30 s; default: 3 s, and 8 s for smtp", func(b *Builder, s *syntax.Statement) {
-		if d, ok := b.OwnTimer(s, time.Millisecond); ok {
-			b.virtual.ClientCheck.Timeout = d
-		}
-	}),
-	parse.Row("delay_loop", "between rounds of requests; default: 10 s", func(b *Builder, s *syntax.Statement) {
+	parse.Row("connect_timeout",
+		"the time limit for each step of a request, up to 30 s; default: 3 s, and 8 s for smtp",
+		func(b *Builder, s *syntax.Statement) {
+			if d, ok := b.OwnTimer(s, time.Millisecond); ok {
+				b.virtual.ClientCheck.Timeout = d
+			}
+		}),
+	parse.Row("delay_loop", "the time between two rounds of requests; default: 10 s", func(b *Builder, s *syntax.Statement) {
 		if d, ok := b.OwnTimer(s, time.Second); ok {
 			b.virtual.ClientCheck.Delay = d
 		}
@@ -55,7 +58,9 @@ var clientCheckKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("verify_certificate",
 		"for https and tls: check the certificate's name, dates and chain, with the CAs of the machine that sends the request",
 		parse.Bool(func(b *Builder) *bool { return &b.virtual.ClientCheck.Verify })),
-	parse.Row("ca", "a file of up to 8 kB: verify the certificate with these CAs instead", (*Builder).readClientCA),
+	parse.Row("ca",
+		"a file of up to 8 kB with CA certificates: verify the certificate with these CAs, not with the machine's",
+		(*Builder).readClientCA),
 	parse.Row("helo_name", "for smtp; default: the sender's host name", readHELO),
 	parse.Row("type", "for dns, as in DNS_CHECK; default: SOA", (*Builder).readDNSType),
 }, datagramRows)

@@ -56,17 +56,18 @@ var droverRows = keyword.Table[Builder]{
 
 		drover(b).MetricsAddress = address
 	}),
-	parse.Row("api_user", "USER ROLE [delegate]: lets a local user read, operate or administer through the API",
+	parse.Row("api_user", "USER ROLE [delegate]: lets a local user use the API. ROLE is read, operate or "+
+		"administer. With delegate, the user may act for others",
 		(*Builder).readAccess),
-	parse.Row("api_group", "GROUP ROLE: the same for the members of a group", (*Builder).readAccess),
+	parse.Row("api_group", "GROUP ROLE: like api_user, for the members of a local group", (*Builder).readAccess),
 	parse.Row("metrics_compatible", "adds the metrics of node_exporter's ipvs collector and of keepalived-exporter",
 		turnsOn(func(d *Drover) *bool { return &d.MetricsCompatible })),
 	parse.Row("no_probes",
 		"the director sends no SYN, ARP or NDP probes for its verdict, which then finds fewer mistakes",
 		turnsOn(func(d *Drover) *bool { return &d.NoProbes })),
-	parse.Row("webhook", "KIND URL [SECRET]: generic, dingtalk, wecom or feishu", (*Builder).readWebhook),
-	parse.Row("alerts", "incidents or events: what mail and all web hooks get. Without it, chat robots get incidents, "+
-		"generic web hooks events, and mail both keepalived's mails and incidents",
+	parse.Row("webhook", "KIND URL [SECRET]: sends alerts to this URL. KIND is generic, dingtalk, wecom or feishu", (*Builder).readWebhook),
+	parse.Row("alerts", "incidents or events: what mail and all web hooks get. By default, chat robots get incidents, and "+
+		"generic web hooks get events. Mail then gets both keepalived's mails and incidents",
 		func(b *Builder, s *syntax.Statement) {
 			kind := strings.Join(s.Values(), " ")
 			if kind != AlertIncidents && kind != AlertEvents {
@@ -90,7 +91,7 @@ var droverRows = keyword.Table[Builder]{
 		func(b *Builder, s *syntax.Statement) {
 			drover(b).Interfaces = append(drover(b).Interfaces, s.Values()...)
 		}),
-	parse.Row("vlan_xdp", "a data path that the director loads uses XDP on cards with VLANs",
+	parse.Row("vlan_xdp", "use XDP also on network cards with VLANs. It applies when the director loads the data path",
 		turnsOn(func(d *Drover) *bool { return &d.VLANXDP })),
 }
 

@@ -88,7 +88,7 @@ var globalKeywords = slices.Concat(keyword.Table[Builder]{
 	parse.Row("rs_init_notifies", "notify_up and the FIFOs also report servers that start up",
 		parse.Since("0.4.0", "each start runs notify_up for the servers that are up, and writes them to the FIFOs",
 			parse.Bool(func(b *Builder) *bool { return &global(b).NotifyAtStart }))),
-	parse.Row("fifo_write_vrrp_states_on_reload", "of sync groups, and of instances that are not MASTER",
+	parse.Row("fifo_write_vrrp_states_on_reload", "writes the states of sync groups, and of instances that are not MASTER",
 		parse.Since("0.4.0", "each reload writes the states of VRRP to the FIFOs again",
 			parse.Flag(func(b *Builder) *bool { return &global(b).RestateOnReload }))),
 	parse.Ignored[Builder]("process_names process_name lvs_process_name vrrp_process_name checker_process_name "+

@@ -51,26 +51,30 @@ func pageSections(keywords, tables []*Part) []keyword.Section {
 // WriteKeywords writes a Markdown page that says how Drover treats each keyword of each block.
 // Keywords that are listed under "each check that connects" are not repeated. The page lists the
 // parts twice, each time in the given order: their keywords under drover, and then their tables.
-func WriteKeywords(w io.Writer, keywords, tables []*Part) error {
+func WriteKeywords(w io.Writer, keywords, tables []*Part, examples keyword.Examples) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprint(out, `# The keywords of keepalived.conf
 
-What Drover does with each keyword. "drover config keywords" prints this page from the table that it reads configurations by.
+This page says what Drover does with each keyword. "drover config keywords" prints it from the tables by which Drover reads the file.
 
-- **acted on**: it works as in keepalived.
-- **does nothing**: Drover accepts it, but it has no effect, for the reason given.
-- **refused**: Drover reports an error and goes on without it, as the remark says.
+- **acted on**: the keyword works. If keepalived has the keyword too, it works as keepalived.conf(5) describes, apart from the remark.
+- **does nothing**: Drover accepts the keyword, but it has no effect. The remark gives the reason.
+- **refused**: Drover reports an error and goes on without the keyword, as the remark says.
+
+An example goes at the top level of the file, unless its first line names another block. Check your file with "drover config check".
 `)
 
 	for _, section := range pageSections(keywords, tables) {
-		writeKeywordSection(out, section)
+		writeKeywordSection(out, section, examples)
 	}
 
 	return out.Flush()
 }
 
-func writeKeywordSection(w io.Writer, section keyword.Section) {
-	fmt.Fprintf(w, "\n## %s\n\n| keyword | status | remark |\n|---|---|---|\n", section.Title)
+func writeKeywordSection(w io.Writer, section keyword.Section, examples keyword.Examples) {
+	fmt.Fprintf(w, "\n## %s\n", section.Title)
+	examples.Write(w, section.Title)
+	fmt.Fprint(w, "\n| keyword | status | remark |\n|---|---|---|\n")
 
 	listed := map[string]bool{} // The first row with a keyword is the row that reads it.
 	for _, e := range section.Entries {

@@ -94,7 +94,7 @@ func TestNewPart(t *testing.T) {
 	}
 
 	var page strings.Builder
-	err := config.WriteKeywords(&page, all, all)
+	err := config.WriteKeywords(&page, all, all, nil)
 	if err != nil || !strings.Contains(page.String(), "| toy | acted on | for tests |") || !strings.Contains(page.String(), "| size | acted on | 1 to 9 |") {
 		t.Errorf("the page of keywords lacks the part: %v", err)
 	}

@@ -98,11 +98,12 @@ var processGlobals = keyword.Table[Builder]{
 	parse.Row("data_use_instance", "the .data dumps are named after net_namespace and instance",
 		parse.Since("0.4.0", "the .data dumps are named after net_namespace and instance",
 			parse.Bool(func(b *Builder) *bool { return &ownProcess(b).DumpsByNames }))),
-	parse.Row("umask", "of the dumps, which otherwise only root can read; scripts get the director's umask",
+	parse.Row("umask", "the umask of the dumps. Without it, only root can read them. Scripts get the director's own umask",
 		parse.Since("0.5.0", "the dumps, which hold VRRP's passwords, get this umask",
 			(*Builder).readUmask)),
 	parse.Row("vrrp_priority bfd_priority checker_priority",
-		"-20 to 19: the whole director gets the lowest of these nice values, if it is below 0",
+		"a nice value from -20 to 19. The whole director gets the lowest of vrrp_priority, "+
+			"bfd_priority and checker_priority, if that value is below 0",
 		parse.Since("0.4.0", "the director runs with this nice value, if it is below 0",
 			func(b *Builder, s *syntax.Statement) {
 				if n, ok := b.Number(s, -20, 19); ok {
@@ -110,7 +111,8 @@ var processGlobals = keyword.Table[Builder]{
 				}
 			})),
 	parse.Row("vrrp_rt_priority bfd_rt_priority checker_rt_priority",
-		"1 to 99: the whole director gets the highest of these, except while it needs over half a CPU",
+		"a real-time priority from 1 to 99. The whole director gets the highest of the "+
+			"three rt_priority values, except while it needs over half a CPU",
 		parse.Since("0.4.0", "the director runs with a real-time priority",
 			func(b *Builder, s *syntax.Statement) {
 				if n, ok := b.Number(s, 1, 99); ok {

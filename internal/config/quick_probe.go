@@ -8,8 +8,8 @@ import (
 
 var quickProbeRows = keyword.Table[Builder]{
 	parse.Once("quick_probe",
-		"Drover's own, for TCP: a refused or unanswered SYN starts a probe of its server, and the "+
-			"repeated SYN goes to another if that fails",
+		"Drover's own, for TCP: if a server refuses a SYN or does not answer it, the director probes the "+
+			"server. If the probe fails, the client's repeated SYN goes to another server",
 		parse.Bool(func(b *Builder) *bool { return &b.virtual.quickProbe })),
 }
 

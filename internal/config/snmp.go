@@ -33,12 +33,12 @@ var snmpGlobals = keyword.Table[Builder]{
 		enableSNMP(func(s *SNMP) {
 			s.VRRP = true
 		})),
-	parse.Row("enable_snmp_checker", "serves its virtual and real servers", enableSNMP(func(s *SNMP) {
+	parse.Row("enable_snmp_checker", "serves the virtual and real servers of KEEPALIVED-MIB", enableSNMP(func(s *SNMP) {
 		s.Checker = true
 	})),
 	parse.Row("enable_snmp_rfcv2", "serves the MIB of RFC 2787", enableSNMP(func(s *SNMP) { s.RFCv2 = true })),
 	parse.Row("enable_snmp_rfcv3", "serves the MIB of RFC 6527", enableSNMP(func(s *SNMP) { s.RFCv3 = true })),
-	parse.Row("enable_snmp_rfc", "serves both", enableSNMP(func(s *SNMP) {
+	parse.Row("enable_snmp_rfc", "serves the MIBs of RFC 2787 and RFC 6527", enableSNMP(func(s *SNMP) {
 		s.RFCv2 = true
 		s.RFCv3 = true
 	})),
@@ -49,7 +49,7 @@ var snmpGlobals = keyword.Table[Builder]{
 			})),
 	parse.Row("snmp_socket", "snmpd's agentXSocket: a path, tcp:HOST:PORT or udp:HOST:PORT", (*Builder).readSNMPSocket),
 	parse.Row("snmp_vs_stats_update_interval snmp_rs_stats_update_interval",
-		"how old the counters may be; the shorter one applies to both",
+		"how old the counters may be. The shorter of the two intervals applies to both virtual and real servers",
 		func(b *Builder, s *syntax.Statement) {
 			if d, ok := b.Timer(s, time.Millisecond, 30*time.Second); ok {
 				snmp := &global(b).SNMP

@@ -80,7 +80,7 @@ var virtualKeywords = slices.Concat(keyword.Table[Builder]{
 		b.virtual.settings.alpha = new(bool)
 		looseBool(func(b *Builder) *bool { return b.virtual.settings.alpha })(b, s)
 	}),
-	parse.Row("hysteresis", "also in percent", (*Builder).readHysteresis),
+	parse.Row("hysteresis", "may also be a percentage of the configured weights", (*Builder).readHysteresis),
 	parse.Row("quorum_up", "", parse.Program(func(b *Builder) **syntax.Script { return &b.virtual.QuorumUp })),
 	parse.Row("quorum_down", "", parse.Program(func(b *Builder) **syntax.Script { return &b.virtual.QuorumDown })),
 	parse.Row("sorry_server", "", (*Builder).readSorry),

@@ -41,9 +41,11 @@ var ownKeywords = keyword.Table[own]{
 			return err
 		},
 	},
-	keyword.Text("script_user", "USER", "that the program runs as; default: keepalived_script, or else root", func(o *own) *string {
-		return &o.User
-	}),
+	keyword.Text("script_user", "USER",
+		"the user that runs the notify program; default: keepalived_script, or root if that user does not exist",
+		func(o *own) *string {
+			return &o.User
+		}),
 }
 
 func (o *own) check() error {

@@ -147,25 +147,30 @@ func joined(findings []syntax.Finding) error {
 	return errors.Join(all...)
 }
 
-// WriteKeywords writes the keywords of every part, in Markdown.
-func WriteKeywords(w io.Writer, kinds []Kind) error {
+// WriteKeywords writes the keywords of every part with their examples, in Markdown.
+func WriteKeywords(w io.Writer, kinds []Kind, examples keyword.Examples) error {
 	out := bufio.NewWriter(w)
 	fmt.Fprint(out, `# The keywords of drover.conf
 
-The configuration of "drover agent", which "drover agent keywords" prints this page for. The language is that of
-keepalived.conf: a keyword and its values on a line, blocks in braces, comments after # or !, quotes around values that
-have blanks, "include FILE", and lines that begin with @NAME for the machine of that name alone.
+"drover agent" reads this file, by default from /etc/drover/drover.conf. Each block gives the agent one job.
+Check your file with "drover agent check". "drover agent keywords" prints this page.
+
+The syntax is that of keepalived.conf. A line has a keyword and its values, and a block stands in braces. A comment begins with # or !.
+Put quotes around a value that has blanks. "include FILE" reads another file. A line that begins with @NAME applies only to the machine
+of that name.
 
 TIME is seconds, or a number with a unit: 90s, 10min, 12h, 7d, 4w. SIZE is bytes, or a number with K, M, G or T.
 [Values](../limits.md#values) has the whole grammar, also of PATTERN, and lists the warnings.
 `)
 
 	for _, k := range append([]Kind{ownKind(nil)}, kinds...) {
-		fmt.Fprintf(out, "\n## %s\n\nThis block has the agent %s.\n", k.Name, k.Help)
+		fmt.Fprintf(out, "\n## %s\n\nThis block makes the agent %s.\n", k.Name, k.Help)
 		if k.Alias != "" {
-			fmt.Fprintf(out, "`%s` is another name for it.\n", k.Alias)
+			fmt.Fprintf(out, "`%s` is another name for the block.\n", k.Alias)
 		}
-		keyword.WriteEntries(out, k.Name, k.Entries)
+
+		examples.Write(out, k.Name)
+		keyword.WriteEntries(out, k.Name, k.Entries, examples)
 	}
 
 	return out.Flush()

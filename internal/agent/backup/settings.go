@@ -101,7 +101,8 @@ var settings = keyword.Table[Config]{
 	{Name: "keep_for", Values: "TIME", Help: "also keep what it takes to go back this far, such as 30d", Read: readKeepFor},
 	keyword.Of("max_shrink", "PERCENT", "a backup is incomplete if a folder has lost more than this share of its files or bytes, or MariaDB of its tables; default: 50%",
 		readPercent, func(c *Config) *int { return &c.MaxShrink }),
-	keyword.Switch("hash_base", "read a base back and check its hashes before building on it; off checks only the sizes; default: on", func(c *Config) *bool {
+	keyword.Switch("hash_base", "before a backup builds on an earlier backup, read that backup and check its "+
+		"hashes. With off, check only the sizes; default: on", func(c *Config) *bool {
 		return &c.HashBase
 	}),
 	keyword.Path("work_folder", "where backups are unpacked; it needs room for the whole site; default: the agent's state folder", func(c *Config) *string {
@@ -110,9 +111,11 @@ var settings = keyword.Table[Config]{
 	keyword.Text("server_name", "NAME", "this server's name among those that share the repository; default: the host name", func(c *Config) *string {
 		return &c.Name
 	}),
-	keyword.Duration("takeover", "how long the server that takes the backups may be silent before another takes them; default: 3min", func(c *Config) *time.Duration {
-		return &c.Takeover
-	}),
+	keyword.Duration("takeover",
+		"if the server that takes the backups is silent for this long, another server takes over; default: 3min",
+		func(c *Config) *time.Duration {
+			return &c.Takeover
+		}),
 }
 
 var mariaDBSettings = keyword.Table[MariaDB]{
@@ -128,7 +131,8 @@ var mariaDBSettings = keyword.Table[MariaDB]{
 	keyword.Path("datadir", "where a restore puts the data while the server is stopped; default: where it was", func(m *MariaDB) *string {
 		return &m.Data
 	}),
-	keyword.Duration("binlog_every", "how often to copy the binary logs, which is how much a dead machine can lose; 0 copies none; default: 10s", func(m *MariaDB) *time.Duration {
+	keyword.Duration("binlog_every", "how often to copy the binary logs. If the machine dies, the backups can lack "+
+		"the writes of this period. 0 copies no logs; default: 10s", func(m *MariaDB) *time.Duration {
 		return &m.LogsEvery
 	}),
 	keyword.Duration("max_lag", "a replica takes the backups while it is at most this far behind; default: 60s", func(m *MariaDB) *time.Duration {

@@ -23,7 +23,8 @@ func Kind() daemon.Kind {
 
 var settings = keyword.Table[Config]{
 	{Name: "server", Repeats: true, Values: "NAME [USER@]HOST[:PORT]", Help: "a server and its SSH address; one line for each, this server included", Read: readServer},
-	keyword.Text("name", "NAME", "which of the servers this is; default: the one with an address or the host name of this machine",
+	keyword.Text("name", "NAME",
+		"this machine's NAME in the server lines; default: the line that has an address or the host name of this machine",
 		func(c *Config) *string { return &c.Name }),
 	keyword.Path("authorized_keys", "where setup puts the other servers' keys; default: ~/.ssh/authorized_keys",
 		func(c *Config) *string { return &c.AuthorizedKeys }),
@@ -35,9 +36,11 @@ var settings = keyword.Table[Config]{
 
 var treeSettings = keyword.Table[Tree]{
 	keyword.Path("path", "the folder on this server", func(t *Tree) *string { return &t.Path }),
-	keyword.Text("origin", "SERVER", "the server whose files count at first; change it later with drover files move-origin",
+	keyword.Text("origin", "SERVER",
+		"the first origin, which is the server whose files the others get. Change it later with drover files move-origin",
 		func(t *Tree) *string { return &t.Origin }),
-	keyword.Of("failover", "auto|manual", "auto moves the origin to a complete copy when its server shuts down or dies; needs a cluster; default: manual", readFailover,
+	keyword.Of("failover", "auto|manual", "with auto, a server with a complete copy becomes the origin when the origin "+
+		"shuts down or dies; needs a cluster; default: manual", readFailover,
 		func(t *Tree) *bool { return &t.Failover }),
 	keyword.Texts("receivers", "SERVER...", "the other servers that have the tree; default: all", func(t *Tree) *[]string {
 		return &t.Receivers
@@ -55,12 +58,13 @@ var treeSettings = keyword.Table[Tree]{
 		func(t *Tree) *[]uint32 { return &t.AllowSetgid }),
 	keyword.Of("max_delete", "PERCENT", "pause when more than this share of the files is deleted within an hour; default: 25%", readPercent,
 		func(t *Tree) *int { return &t.MaxDelete }),
-	keyword.Number("free_deletes", "COUNT", "max_delete does not apply up to this many files; default: 10", 0, 1e9,
+	keyword.Number("free_deletes", "COUNT", "this many deletions never cause the pause of max_delete; default: 10", 0, 1e9,
 		func(t *Tree) *int { return &t.FreeDeletes }),
 	{Name: "trash", Values: "TIME", Help: "how long deleted and overwritten files are kept; default: 7d", Read: readTrash},
 	keyword.Of("trash_size", "SIZE", "the most that the trash may hold; default: a tenth of its file system", readTrashSize,
 		func(t *Tree) *int64 { return &t.TrashSize }),
-	keyword.Path("work_folder", "for the trash and unfinished files, best on the tree's file system; default: the agent's state folder",
+	keyword.Path("work_folder",
+		"the folder for the trash and unfinished files. Put it on the tree's file system; default: the agent's state folder",
 		func(t *Tree) *string { return &t.Work }),
 	keyword.Of("rescan", "TIME", "the longest time between two scans for changes that inotify does not report; default: 1h", readInterval,
 		func(t *Tree) *time.Duration { return &t.Rescan }),

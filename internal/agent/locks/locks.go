@@ -31,14 +31,17 @@ type settings struct {
 }
 
 var keywords = keyword.Table[settings]{
-	keyword.Text("group", "NAME", "whose members may take locks, such as www-data; required", func(s *settings) *string {
+	keyword.Text("group", "NAME", "the group whose members may take locks, such as www-data; required", func(s *settings) *string {
 		return &s.group
 	}),
-	keyword.Path("socket", "default: "+lock.DefaultSocket, func(s *settings) *string { return &s.socket }),
-	keyword.Number("max_locks", "COUNT", "that one user may hold or wait for; default: 256", 1, 2000, func(s *settings) *int {
-		return &s.limits.Locks
-	}),
-	keyword.Number("max_rate", "COUNT", "requests a second from one user; default: 200", 1, 10000, func(s *settings) *int {
+	keyword.Path("socket",
+		"the socket at which programs ask for locks; default: "+lock.DefaultSocket, func(s *settings) *string { return &s.socket }),
+	keyword.Number("max_locks", "COUNT",
+		"the most locks that one user may hold or wait for; default: 256",
+		1, 2000, func(s *settings) *int {
+			return &s.limits.Locks
+		}),
+	keyword.Number("max_rate", "COUNT", "the most requests a second from one user; default: 200", 1, 10000, func(s *settings) *int {
 		return &s.limits.Rate
 	}),
 }

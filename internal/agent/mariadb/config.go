@@ -87,13 +87,16 @@ func defaults() Config {
 
 var keywords = keyword.Table[Config]{
 	{Name: "server", Repeats: true, Values: "NAME ADDRESS", Help: "a database server; one line for each, at least two", Read: readMember},
-	{Name: "vip", Repeats: true, Values: "ADDRESS", Help: "the writer or reader VIP, for direct routing; programs on this server reach it through the director; may be repeated", Read: readVIP},
+	{Name: "vip", Repeats: true, Values: "ADDRESS", Help: "the writer or reader VIP, for direct routing. Programs on this server " +
+		"reach the VIP through the director; may be repeated", Read: readVIP},
 	either("failover", "manual", "auto", "auto: the agents replace a dead primary, and bring it back as a replica; needs a cluster", func(c *Config) *bool {
 		return &c.AutoFailover
 	}),
-	either("without_replica", "alone", "wait", "with failover auto: whether a primary whose last replica has died goes on alone, or writes wait", func(c *Config) *bool {
-		return &c.NeverAlone
-	}),
+	either("without_replica", "alone", "wait",
+		"with failover auto: what the primary does when its last replica has died. With alone, it commits alone. With wait, writes wait",
+		func(c *Config) *bool {
+			return &c.NeverAlone
+		}),
 	keyword.Of("failover_limit", "COUNT PERIOD", "at most this many automatic failovers in the period; default 3 30m", readLimit, func(c *Config) *decide.Limit {
 		return &c.FailoverLimit
 	}),
@@ -108,15 +111,20 @@ var keywords = keyword.Table[Config]{
 	keyword.Switch("keep_needed_logs", "binary logs don't expire while another server or this machine's backups may lack them; default off", func(c *Config) *bool {
 		return &c.KeepNeededLogs
 	}),
-	keyword.Duration("verify_every", "how often the primary's agent compares the replicas with it, such as 24h; default never", func(c *Config) *time.Duration {
-		return &c.VerifyEvery
-	}),
+	keyword.Duration("verify_every",
+		"how often the primary's agent compares the replicas with the primary, such as 24h; default never",
+		func(c *Config) *time.Duration {
+			return &c.VerifyEvery
+		}),
 	{Name: "verify_skip", Repeats: true, Values: "PATTERN...", Help: "what verify and clones don't compare: DATABASE.NAME, a database's settings, or USER@HOST; * matches any text; may be repeated", Read: readSkip},
 	file("socket", "where Drover logs in to the local server", func(c *Config) *string { return &c.Socket }),
-	keyword.Text("user", "NAME", "the account to log in with there; it needs all privileges; default root", func(c *Config) *string {
-		return &c.User
-	}),
-	keyword.Path("password_file", "a file that holds the account's password; default: none, then that in ~/.my.cnf or /etc/mysql/debian.cnf", func(c *Config) *string {
+	keyword.Text("user", "NAME",
+		"the account with which Drover logs in at the socket. It needs all privileges; default root",
+		func(c *Config) *string {
+			return &c.User
+		}),
+	keyword.Path("password_file", "a file that holds the account's password. By default, Drover first tries no "+
+		"password, and then the password in ~/.my.cnf or /etc/mysql/debian.cnf", func(c *Config) *string {
 		return &c.PasswordFile
 	}),
 	keyword.Path("defaults_file", "a client option file with user and password, instead of password_file", func(c *Config) *string {

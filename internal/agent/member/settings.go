@@ -26,17 +26,21 @@ type Settings struct {
 func Defaults() Settings { return Settings{Port: DefaultPort} }
 
 var keywords = keyword.Table[Settings]{
-	keyword.Number("port", "PORT", "the cluster port, read when the machine joins; etcd takes the next one; default: 7420", 1, 65534,
+	keyword.Number("port", "PORT",
+		"the cluster's TCP port, which is read when the machine joins. etcd takes the next port; default: 7420",
+		1, 65534,
 		func(s *Settings) *int { return &s.Port }),
-	keyword.Of("voters", "3|5", "on a director: how many machines vote, once there are that many; default: 3", readVoters,
+	keyword.Of("voters", "3|5", "on a director: how many machines vote, once the cluster has that many machines; default: 3", readVoters,
 		func(s *Settings) *int { return &s.Voters }),
 	keyword.Texts("endpoints", "HOST:PORT...", "on a director, before drover cluster init: keep the state in an etcd of your own",
 		func(s *Settings) *[]string { return &s.Endpoints }),
-	keyword.Path("etcd_ca_file", "the CA of that etcd", func(s *Settings) *string { return &s.CAFile }),
-	keyword.Path("etcd_cert_file", "the client certificate for that etcd; default: the directors'", func(s *Settings) *string {
-		return &s.CertFile
-	}),
-	keyword.Path("etcd_key_file", "the key of that certificate", func(s *Settings) *string { return &s.KeyFile }),
+	keyword.Path("etcd_ca_file", "the CA of your own etcd", func(s *Settings) *string { return &s.CAFile }),
+	keyword.Path("etcd_cert_file",
+		"the client certificate for your own etcd; default: the directors' certificate",
+		func(s *Settings) *string {
+			return &s.CertFile
+		}),
+	keyword.Path("etcd_key_file", "the key of etcd_cert_file", func(s *Settings) *string { return &s.KeyFile }),
 }
 
 func readVoters(l *keyword.Line) (int, error) {

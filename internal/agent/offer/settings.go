@@ -25,7 +25,13 @@ func Kind() daemon.Kind {
 }
 
 var keywords = keyword.Table[settings]{
-	{Name: "name", Values: "NAME...", Help: "of the discover blocks in the directors' keepalived.conf; may be repeated", Repeats: true, Read: (*settings).readNames},
+	{
+		Name:    "name",
+		Values:  "NAME...",
+		Help:    "the names of the discover blocks, in the directors' keepalived.conf, that get this server; may be repeated",
+		Repeats: true,
+		Read:    (*settings).readNames,
+	},
 }
 
 const expectedName = "expected a name of letters, digits, dots, dashes and underscores"

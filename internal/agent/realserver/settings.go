@@ -32,12 +32,14 @@ var settings = keyword.Table[Config]{
 		}
 		return err
 	}},
-	addresses("director", "accept tunnels from this address alone; may be repeated; with tunnel xdp", func(c *Config) *[]netip.Addr {
+	addresses("director", "with tunnel xdp: accept tunnel packets only from this address; may be repeated", func(c *Config) *[]netip.Addr {
 		return &c.Sources
 	}),
-	keyword.Texts("interface", "NAME...", "for tunnels and clients; default: those that fit", func(c *Config) *[]string {
-		return &c.Interfaces
-	}),
+	keyword.Texts("interface", "NAME...",
+		"the interfaces on which tunnels and clients arrive; default: Drover chooses them, as drover datapath load does",
+		func(c *Config) *[]string {
+			return &c.Interfaces
+		}),
 	{Name: "clamp_mss", Values: "[BYTES]", Help: "lower the segment size in SYN-ACKs to what fits into the tunnel, or to a size", Read: func(c *Config, l *keyword.Line) error {
 		c.ClampMSS = true
 		if !l.HasValue() {
@@ -48,7 +50,14 @@ var settings = keyword.Table[Config]{
 		c.MSS, err = l.Number(minMSS, maxMSS)
 		return err
 	}},
-	{Name: "quiet_ports", Repeats: true, Values: "PORT...", Read: readQuietPorts, Help: "TCP ports on which a VIP refuses no client while nothing listens, so that a director with quick_probe can pick another server"},
+	{
+		Name:    "quiet_ports",
+		Repeats: true,
+		Values:  "PORT...",
+		Read:    readQuietPorts,
+		Help: "while nothing listens on one of these TCP ports, the VIPs don't refuse its " +
+			"clients. A director with quick_probe can then pick another server",
+	},
 }
 
 // addresses defines a keyword of drover.conf that takes one IP address and may be repeated. Each

@@ -39,23 +39,33 @@ func Kind() daemon.Kind {
 }
 
 var keywords = keyword.Table[settings]{
-	keyword.Path("key_file", "made by drover machines key; default: /etc/drover/agent.key", func(s *settings) *string {
+	keyword.Path("key_file", "the key that drover machines key has made; default: /etc/drover/agent.key", func(s *settings) *string {
 		return &s.keyFile
 	}),
-	keyword.Text("name", "NAME", "that directors show; default: the host name", func(s *settings) *string {
+	keyword.Text("name", "NAME", "the name that directors show for this server; default: the host name", func(s *settings) *string {
 		return &s.name
 	}),
 	keyword.Address("listen", "answer on this address only; default: on all", func(s *settings) *netip.Addr {
 		return &s.address
 	}),
-	keyword.Number("port", "PORT", "TCP; default: 8850", 1, 65535, func(s *settings) *int { return &s.port }),
+	keyword.Number("port", "PORT",
+		"the TCP port on which the agent answers the directors; default: 8850",
+		1, 65535, func(s *settings) *int { return &s.port }),
 	keyword.Duration("drain_timeout", "how long to wait for connections to end, up to 75s; 0: never drain; default: 30s", func(s *settings) *time.Duration {
 		return &s.drainTimeout
 	}),
 	{Name: "writable", Repeats: true, Values: "PATH", Help: "ask for a drain while this folder is missing, read-only, or has less than 64 MiB and 5% free; may be repeated", Read: readWritable},
 	{Name: "allow", Repeats: true, Values: "ORDER...", Help: "what the console may tell this agent to do: switchover, failover, restore_beside, restore_over, files_heal, files_confirm; may be repeated; default: nothing", Read: readAllow},
-	{Name: "client_check", Repeats: true, Values: "VIP...", Help: "to which directors may have this agent send requests, besides this server's own VIPs; may be repeated", Read: readChecked},
-	{Name: "cgroups", Repeats: true, Values: "PATH...", Help: "whose CPU quotas count as this server's load, such as /system.slice/nginx.service; may be repeated; default: those with a program that listens on a socket", Read: readCgroups},
+	{Name: "client_check", Repeats: true, Values: "VIP...", Help: "VIPs to which this agent may send the requests of a director's " +
+		"client_check, besides this server's own VIPs; may be repeated", Read: readChecked},
+	{
+		Name:    "cgroups",
+		Repeats: true,
+		Values:  "PATH...",
+		Help: "the cgroups whose CPU quotas count for this server's load, such as /system.slice/nginx.service; " +
+			"may be repeated; default: each cgroup with a program that listens on a socket",
+		Read: readCgroups,
+	},
 }
 
 func readCgroups(s *settings, l *keyword.Line) error {

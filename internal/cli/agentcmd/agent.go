@@ -36,7 +36,7 @@ import (
 	"github.com/drover-lvs/drover/internal/net/control"
 )
 
-// Kinds lists the parts that an agent can have. A new part needs a package and a line here.
+// Kinds lists the parts that an agent can have. A new part needs a package, a line here, and an example in examples.md.
 func Kinds() []daemon.Kind {
 	return []daemon.Kind{
 		member.Kind(version.String(), runningDirectorStatus),
@@ -67,8 +67,8 @@ is left out and reported; the others run.
 
 The agent stays in the foreground. SIGHUP reloads the file: one with a mistake
 is refused, and the old configuration stays in force. SIGTERM ends the agent and
-leaves everything that it set up. With a directors block, it first has this
-server drained; SIGINT ends it without that.
+leaves everything that it set up. With a directors block, the agent first asks
+the directors to drain this server. SIGINT ends the agent without a drain.
 
 Exit status: 0 after SIGTERM, 1 on an error, 2 for wrong usage or a
 configuration that can't be read.`,

@@ -1,6 +1,8 @@
 package agentcmd
 
 import (
+	_ "embed"
+
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/agent/filesync"
@@ -79,12 +81,17 @@ func setuidFindings(file, id string) (findings []syntax.Finding) {
 	return findings
 }
 
+//go:embed examples.md
+var examples string
+
 // newKeywordsCommand returns `drover agent keywords`, which prints the reference page for the keywords of drover.conf.
 func newKeywordsCommand(env *ui.Env) *cobra.Command {
 	return &cobra.Command{
 		Use:   "keywords",
 		Short: "Print what each keyword of drover.conf does",
 		Args:  usage.NoArgs,
-		RunE:  func(*cobra.Command, []string) error { return daemon.WriteKeywords(env.Stdout, Kinds()) },
+		RunE: func(*cobra.Command, []string) error {
+			return daemon.WriteKeywords(env.Stdout, Kinds(), keyword.ParseExamples(examples))
+		},
 	}
 }

@@ -2,10 +2,12 @@
 package parts
 
 import (
+	_ "embed"
 	"io"
 	"slices"
 
 	"github.com/drover-lvs/drover/internal/config"
+	"github.com/drover-lvs/drover/internal/config/keyword"
 	"github.com/drover-lvs/drover/internal/config/parts/bgpconf"
 	"github.com/drover-lvs/drover/internal/config/parts/discoverconf"
 	"github.com/drover-lvs/drover/internal/config/parts/machinesconf"
@@ -15,7 +17,7 @@ import (
 )
 
 // All returns the parts in the order in which they are finished and shown. A new part needs its
-// package, and a line here.
+// package, a line here, and an example in examples.md.
 func All() []*config.Part {
 	return []*config.Part{
 		zoneconf.Part,
@@ -32,11 +34,15 @@ func Load(file string, o config.Options) (*config.Config, []syntax.Finding, erro
 	return config.Load(file, o)
 }
 
+//go:embed examples.md
+var examples string
+
 // WriteKeywords is config.WriteKeywords with all parts. The page keeps the order that was released; newer parts follow.
 func WriteKeywords(w io.Writer) error {
 	return config.WriteKeywords(w,
 		beginWith(zoneconf.Part, syncconf.Part, bgpconf.Part, machinesconf.Part, discoverconf.Part),
-		beginWith(syncconf.Part, bgpconf.Part, machinesconf.Part, discoverconf.Part, zoneconf.Part))
+		beginWith(syncconf.Part, bgpconf.Part, machinesconf.Part, discoverconf.Part, zoneconf.Part),
+		keyword.ParseExamples(examples))
 }
 
 func beginWith(first ...*config.Part) []*config.Part {

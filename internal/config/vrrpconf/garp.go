@@ -44,13 +44,13 @@ func garpRows(prefix string, at func(*Builder) *garpBuild) keyword.Table[Builder
 	}
 
 	return keyword.Table[Builder]{
-		parse.Row(prefix+"garp_master_delay", "seconds before the second set; 5 by default",
+		parse.Row(prefix+"garp_master_delay", "seconds before a new MASTER sends its second set of gratuitous ARPs; 5 by default",
 			seconds(func(g *garpBuild) **time.Duration { return &g.delay })),
-		parse.Row(prefix+"garp_master_repeat", "number of messages in a set; 5 by default",
+		parse.Row(prefix+"garp_master_repeat", "number of gratuitous ARPs in a set; 5 by default",
 			count(func(g *garpBuild) **int { return &g.repeat }, 1)),
-		parse.Row(prefix+"garp_master_refresh", "seconds between further sets; by default there are none",
+		parse.Row(prefix+"garp_master_refresh", "seconds between further sets of gratuitous ARPs; by default there are none",
 			seconds(func(g *garpBuild) **time.Duration { return &g.refresh })),
-		parse.Row(prefix+"garp_master_refresh_repeat", "number of messages in such a further set; 1 by default",
+		parse.Row(prefix+"garp_master_refresh_repeat", "number of gratuitous ARPs in each set of garp_master_refresh; 1 by default",
 			count(func(g *garpBuild) **int { return &g.refreshRepeat }, 1)),
 		parse.Row(prefix+"garp_lower_prio_delay", "by default as garp_master_delay",
 			seconds(func(g *garpBuild) **time.Duration { return &g.lowerDelay })),

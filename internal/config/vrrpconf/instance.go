@@ -64,9 +64,11 @@ var instanceKeywords = slices.Concat(
 		parse.Ignored[Builder]("dpdk_interface", "DPVS's; the VIPs go on the instance's interface"),
 		parse.Row("virtual_ipaddress_excluded", "further addresses, which are not in the adverts",
 			vips(func(b *Builder) *[]VIP { return &b.instance.Excluded }, false)),
-		parse.Row("virtual_routes", "as of ip route add",
+		parse.Row("virtual_routes", "one route on each line, with the arguments of ip route add",
 			routes(func(b *Builder) *[]Route { return &b.instance.Routes })),
-		parse.Row("virtual_rules", "as of ip rule add", rules(func(b *Builder) *[]Rule { return &b.instance.Rules })),
+		parse.Row("virtual_rules",
+			"one rule on each line, with the arguments of ip rule add",
+			rules(func(b *Builder) *[]Rule { return &b.instance.Rules })),
 		parse.Row("nopreempt", "don't take over from a MASTER of lower priority",
 			func(b *Builder, _ *syntax.Statement) {
 				b.instance.NoPreempt = true

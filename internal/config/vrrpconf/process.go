@@ -59,7 +59,7 @@ var trackProcessKeywords = keyword.Table[Builder]{
 	parse.Row("quorum_max", "highest number of processes; with 0, none may run", (*Builder).readQuorumMax),
 	parse.Row("fork_delay", "delay in seconds before a process that has started counts", processDelay(true, false)),
 	parse.Row("terminate_delay", "delay in seconds before a process that has ended counts", processDelay(false, true)),
-	parse.Row("delay", "both", processDelay(true, true)),
+	parse.Row("delay", "sets both fork_delay and terminate_delay", processDelay(true, true)),
 	parse.Row("full_command", "compare NAME with the first word of the command line",
 		parse.Flag(func(b *Builder) *bool { return &b.process.FullCommand })),
 }

@@ -78,14 +78,14 @@ func trackRows(at func(*Builder) *Track) keyword.Table[Builder] {
 
 	return keyword.Table[Builder]{
 		track(trackedInterface, "NAME [weight N [reverse]]", func(t *Track) *[]Tracked { return &t.Interfaces }),
-		track(trackedScript, "NAME [weight N [reverse|noreverse]] of a vrrp_script before", func(t *Track) *[]Tracked {
+		track(trackedScript, "NAME [weight N [reverse|noreverse]]: NAME is a vrrp_script that stands earlier in the file", func(t *Track) *[]Tracked {
 			return &t.Scripts
 		}),
-		track(trackedFile, "the same of a track_file before", func(t *Track) *[]Tracked { return &t.Files }),
-		track(trackedProcess, "the same of a vrrp_track_process before", func(t *Track) *[]Tracked {
+		track(trackedFile, "like track_script, with the name of an earlier track_file", func(t *Track) *[]Tracked { return &t.Files }),
+		track(trackedProcess, "like track_script, with the name of an earlier vrrp_track_process", func(t *Track) *[]Tracked {
 			return &t.Processes
 		}),
-		track(trackedBFD, "the same of a bfd_instance before", func(t *Track) *[]Tracked { return &t.BFD }),
+		track(trackedBFD, "like track_script, with the name of an earlier bfd_instance", func(t *Track) *[]Tracked { return &t.BFD }),
 	}
 }
 

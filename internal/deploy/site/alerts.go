@@ -36,7 +36,9 @@ type Webhook struct {
 var alertKeywords = keyword.Table[Site]{
 	keyword.Block("mail", "{ ... }", "a relay for PHP's mail and for alerts. Deploy installs msmtp as sendmail, which has no queue, and refuses addresses with ' or &", mailKeywords,
 		func(*Site, *keyword.Line) (*Mail, error) { return &Mail{TLS: true}, nil }, endMail),
-	list("alert_mail", "ADDRESS...", "who gets alerts; without a block mail, each director needs a mail server on 127.0.0.1", ParseEmail,
+	list("alert_mail", "ADDRESS...",
+		"who gets alerts by mail. Without a mail block, each director needs a mail server on 127.0.0.1",
+		ParseEmail,
 		func(s *Site) *[]string { return &s.AlertMail }),
 	{
 		Name:    "alert_webhook",
@@ -50,10 +52,15 @@ var alertKeywords = keyword.Table[Site]{
 }
 
 var mailKeywords = keyword.Table[Mail]{
-	{Name: "relay", Values: "HOST [PORT]", Help: "required; the port defaults to 587", Read: readRelay},
+	{
+		Name:   "relay",
+		Values: "HOST [PORT]",
+		Help:   "the mail server that takes the site's mail; required. The port defaults to 587",
+		Read:   readRelay,
+	},
 	value("from", "ADDRESS", "the envelope's sender; required", ParseEmail, func(m *Mail) *string { return &m.From }),
 	freeText(value("user", "NAME", "the login at the relay", parseLogin, func(m *Mail) *string { return &m.User })),
-	value("password_file", "FILE", "a secret file with its password", ParsePath, func(m *Mail) *string {
+	value("password_file", "FILE", "a secret file with the user's password", ParsePath, func(m *Mail) *string {
 		return &m.PasswordFile
 	}),
 	keyword.Switch("tls", "TLS on port 465, and STARTTLS on others, with a verified certificate; default: on", func(m *Mail) *bool {

@@ -88,8 +88,8 @@ func hostingKeywords[T any](at func(*T) *Hosting) keyword.Table[T] {
 var extraKeyword = keyword.Repeated(keyword.Block("site", "NAME { ... }",
 	"one more site, in /var/www/sites/NAME, with the database site_NAME. Its files and database stay when you delete the block",
 	append(keyword.Table[Extra]{
-		value("domain", "NAME", "its name in DNS; required", ParseDomain, func(e *Extra) *string { return &e.Domain }),
-		value("folder", "PATH", "its first files, on your computer; required", ParsePath, func(e *Extra) *string {
+		value("domain", "NAME", "the site's name in DNS; required", ParseDomain, func(e *Extra) *string { return &e.Domain }),
+		value("folder", "PATH", "the folder on your computer with the site's first files; required", ParsePath, func(e *Extra) *string {
 			return &e.Folder
 		}),
 	}, hostingKeywords(func(e *Extra) *Hosting { return &e.Hosting })...),

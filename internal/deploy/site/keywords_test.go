@@ -13,23 +13,51 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/drover-lvs/drover/internal/config/keyword"
+	"github.com/drover-lvs/drover/test/manual"
 	"github.com/drover-lvs/drover/test/must"
 )
 
 var update = flag.Bool("update", false, "rewrite the tables in docs/reference/site-keywords.md")
 
+const keywordsPage = "../../../docs/reference/site-keywords.md"
+
+// TestKeywordsPage compares the page's tables with the keywords. The text above each table is written by hand, in the page.
 func TestKeywordsPage(t *testing.T) {
-	const path = "../../../docs/reference/site-keywords.md"
-	page, err := os.ReadFile(path)
+	page, err := os.ReadFile(keywordsPage)
 	must.NoError(t, err)
 
 	start, _, _ := strings.Cut(string(page), "\n| keyword")
 	want := bytes.NewBufferString(start)
-	keyword.WriteEntries(want, "site.conf", keywords.Entries())
+	keyword.WriteEntries(want, "site.conf", keywords.Entries(), keyword.ParseExamples(string(page)))
 	if *update {
-		must.NoError(t, os.WriteFile(path, want.Bytes(), 0o644))
+		must.NoError(t, os.WriteFile(keywordsPage, want.Bytes(), 0o644))
 	} else if want.String() != string(page) {
 		t.Error("docs/reference/site-keywords.md is out of date: run go test ./internal/deploy/site -update")
+	}
+}
+
+// TestExamples reads each example of the page. Read takes a warning for an error.
+func TestExamples(t *testing.T) {
+	const title = "The keywords of site.conf"
+	wholeFiles := manual.Below(t, keywordsPage, title)
+
+	for _, e := range keywords.Entries() {
+		if e.Inner != nil {
+			manual.Below(t, keywordsPage, e.Name+" in site.conf") // fails if the block has no example
+		}
+	}
+
+	for _, example := range manual.Blocks(t, keywordsPage) {
+		t.Run(example.Heading, func(t *testing.T) {
+			text := example.Text()
+			if example.Heading != title {
+				text = wholeFiles[0].Text() + text
+			}
+
+			if _, err := read(t, text); err != nil {
+				t.Errorf("site-keywords.md:%d: %v", example.Line, err)
+			}
+		})
 	}
 }
 

@@ -80,7 +80,7 @@ var bgpKeywords = keyword.Table[builder]{
 	parse.Once("local_as", "the directors' AS number; required",
 		asNumber(func(b *builder) *uint32 { return &b.bgp.AS })),
 	parse.Once("router_id",
-		"an IPv4 address that differs on each director; by default derived from our address in each session",
+		"an IPv4 address that differs on each director; default: derived from the director's address in each session",
 		func(b *builder, s *syntax.Statement) {
 			if a, ok := b.hostAddress(s, b.Text(s)); ok && a.Is6() {
 				b.Errorf(s, "%s: expected an IPv4 address", a)
@@ -93,7 +93,7 @@ var bgpKeywords = keyword.Table[builder]{
 		"ADDRESS [fwmark N] to announce, one line for each; by default all VIPs that no vrrp_instance holds",
 		(*builder).readBGPVIP),
 	parse.Row("community", "AS:VALUE... or no-export, for all routes", (*builder).readCommunities),
-	parse.Once("med", "multi-exit discriminator: routers use the directors with the lowest",
+	parse.Once("med", "multi-exit discriminator: routers prefer the directors with the lowest value",
 		func(b *builder, s *syntax.Statement) {
 			if n, ok := b.Number(s, 0, math.MaxUint32); ok {
 				b.bgp.MED = new(uint32(n))
@@ -102,11 +102,11 @@ var bgpKeywords = keyword.Table[builder]{
 	parse.Once("graceful_restart",
 		"seconds for which routers keep the routes of a director that restarts or has died; only for a single director",
 		secondsIn(1, 4095, func(b *builder) *time.Duration { return &b.bgp.GracefulRestart })),
-	parse.Once("withdraw_delay", "seconds that routers get to follow a withdrawal before the director stops; 1",
+	parse.Once("withdraw_delay", "seconds that a stopping director waits after it has withdrawn its routes; default: 1",
 		secondsIn(0, 10, func(b *builder) *time.Duration { return &b.bgp.WithdrawDelay })),
 	parse.Row("withdraw_without_quorum",
-		"withdraws a VIP without a quorum even if no peer is known to announce it: for routes "+
-			"that also lead to another site",
+		"withdraws a VIP whose pool has no quorum, even if no other director is known to announce "+
+			"the VIP. Use it if the routers also have a route to another site",
 		parse.Bool(func(b *builder) *bool { return &b.bgp.WithdrawWithoutQuorum })),
 }
 

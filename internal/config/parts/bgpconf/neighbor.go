@@ -38,12 +38,12 @@ func neighbor(b *builder) *BGPNeighbor { return &b.bgp.Neighbors[len(b.bgp.Neigh
 var bgpNeighborKeywords = keyword.Table[builder]{
 	parse.Once("remote_as", "the router's AS number; required",
 		asNumber(func(b *builder) *uint32 { return &neighbor(b).AS })),
-	parse.Once("port", "the router's TCP port; 179", func(b *builder, s *syntax.Statement) {
+	parse.Once("port", "the router's TCP port; default: 179", func(b *builder, s *syntax.Statement) {
 		if port, ok := b.Number(s, 1, 65535); ok {
 			neighbor(b).Addr = netip.AddrPortFrom(neighbor(b).Addr.Addr(), uint16(port))
 		}
 	}),
-	parse.Once("source_ip", "our address in the session; by default that of the route",
+	parse.Once("source_ip", "the director's address in the session; default: the source address of the route to the router",
 		func(b *builder, s *syntax.Statement) {
 			if a, ok := b.hostAddress(s, b.Text(s)); ok && a.Is4() != neighbor(b).Addr.Addr().Is4() {
 				b.Errorf(s, "%s: expected the neighbor's address family", a)
@@ -53,12 +53,13 @@ var bgpNeighborKeywords = keyword.Table[builder]{
 		}),
 	parse.Once("password_file", "file with the session's TCP MD5 password",
 		parse.Path(func(b *builder) *string { return &neighbor(b).PasswordFile })),
-	parse.Once("hold_time", "seconds of silence that end the session; 9",
+	parse.Once("hold_time", "seconds of silence that end the session; default: 9",
 		secondsIn(3, 65535, func(b *builder) *time.Duration { return &neighbor(b).HoldTime })),
 	parse.Once("multihop", "TTL, for a router that is not on the director's link",
 		parse.Int(2, 255, func(b *builder) *int { return &neighbor(b).Multihop })),
 	parse.Row("next_hop",
-		"ADDRESS..., one of each family; by default the session carries its own family, with our address",
+		"ADDRESS...: the routes' next hop, one for IPv4 and one for IPv6. By default, the next hop is the "+
+			"director's address, and the router gets only the VIPs of that address family",
 		func(b *builder, s *syntax.Statement) {
 			b.Text(s)
 
@@ -70,7 +71,8 @@ var bgpNeighborKeywords = keyword.Table[builder]{
 				}
 			}
 		}),
-	parse.Row("bfd", "BFD ends the session: after 3 x 100 ms, or as the bfd_instance with this neighbor_ip says",
+	parse.Row("bfd", "BFD watches the router, and ends the session after 3 x 100 ms of silence. For other "+
+		"timers, write a bfd_instance with the router as neighbor_ip",
 		parse.Bool(func(b *builder) *bool { return &neighbor(b).wantsBFD })),
 }
 

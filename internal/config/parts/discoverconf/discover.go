@@ -18,7 +18,8 @@ import (
 // Part defines the block discover.
 var Part = &config.Part{
 	Keyword: "discover",
-	Help:    "NAME { ... }: adds the servers of a source to virtual servers; without one, those of the cluster whose agents offer NAME",
+	Help: "NAME { ... }: adds the servers that a source lists to virtual servers. Without a " +
+		"source, it adds the cluster's servers whose agents offer NAME",
 	Sections: func() []keyword.Section {
 		return []keyword.Section{
 			discoverKeywords.Section("discover"),
@@ -80,7 +81,7 @@ var discoverKeywords = append(keyword.Table[builder]{
 		(*builder).readDiscoverService),
 	parse.Row("network", "ADDRESS/LENGTH...: servers at other addresses are refused; required",
 		(*builder).readDiscoverNetwork),
-	parse.Once("max", "further servers are refused; 50",
+	parse.Once("max", "the most servers that the block adds. Further servers are refused; default: 50",
 		parse.Int(1, lvs.MaxServers, func(b *builder) *int { return &b.discover.Max })),
 	parse.Once("real_server",
 		"[PORT] { ... }: the weight and checks of found servers, as in a virtual_server; required",

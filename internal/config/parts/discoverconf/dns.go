@@ -13,11 +13,12 @@ import (
 )
 
 var dnsSourceKeywords = keyword.Table[builder]{
-	parse.Once("type", "A, AAAA, both, or SRV; SRV if the name begins with _, else by the block's networks",
+	parse.Once("type", "A, AAAA, A AAAA, or SRV. The default is SRV if the name begins with _. Otherwise "+
+		"it is A, AAAA or both, as the discover block's networks need",
 		(*builder).readRecordTypes),
-	parse.Row("server", "ADDRESS [PORT] of a name server; may be repeated; those of /etc/resolv.conf",
+	parse.Row("server", "ADDRESS [PORT] of a name server; may be repeated; default: the name servers of /etc/resolv.conf",
 		(*builder).readNameServer),
-	parse.Once("interval", "the longest time between two queries; a lower TTL wins; 30 s",
+	parse.Once("interval", "the time between two queries, unless the records' TTL is shorter; default: 30 s",
 		storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).DNS.Interval })),
 }
 

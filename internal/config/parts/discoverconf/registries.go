@@ -60,19 +60,19 @@ var registryRows = keyword.Table[builder]{
 func zooKeeper(b *builder) *ZooKeeperSource { return sourceOf(b).ZooKeeper }
 
 var zooKeeperKeywords = keyword.Table[builder]{
-	parse.Row("hosts", "HOST[:PORT]... of the ensemble; port 2181; required", (*builder).readZooKeeperHosts),
-	parse.Once("root", "/GROUP, if Dubbo's registry has a group; else /dubbo and /services",
+	parse.Row("hosts", "HOST[:PORT]...: the ZooKeeper servers. The port defaults to 2181; required", (*builder).readZooKeeperHosts),
+	parse.Once("root", "/GROUP, if Dubbo's registry has a group; default: /dubbo for an interface, and /services for an application",
 		parse.Path(func(b *builder) *string { return &zooKeeper(b).Root })),
 	parse.Once("interface", "the service in Dubbo 2's layout",
 		storeWord(func(b *builder) *string { return &zooKeeper(b).Interface })),
 	parse.Once("application", "the application in Dubbo 3's layout",
 		storeWord(func(b *builder) *string { return &zooKeeper(b).Application })),
-	parse.Once("protocol", "the providers' protocol; dubbo",
+	parse.Once("protocol", "the providers' protocol; default: dubbo",
 		storeWord(func(b *builder) *string { return &zooKeeper(b).Protocol })),
 	parse.Once("group", "the providers' group", storeWord(func(b *builder) *string { return &zooKeeper(b).Group })),
 	parse.Once("version", "the providers' version",
 		storeWord(func(b *builder) *string { return &zooKeeper(b).Version })),
-	parse.Once("user", "for digest authentication", storeWord(func(b *builder) *string { return &zooKeeper(b).User })),
+	parse.Once("user", "the user for digest authentication", storeWord(func(b *builder) *string { return &zooKeeper(b).User })),
 	parse.Once("password_file", "PATH: the user's password",
 		parse.Path(func(b *builder) *string { return &zooKeeper(b).PasswordFile })),
 }
@@ -134,13 +134,13 @@ func isHost(text string) bool {
 func kubernetes(b *builder) *KubernetesSource { return sourceOf(b).Kubernetes }
 
 var kubernetesKeywords = append(keyword.Table[builder]{
-	parse.Once("server", "URL of the API server; in a pod, the cluster's",
+	parse.Once("server", "URL of the API server; default in a pod: the API server of the pod's cluster",
 		storeURL(func(b *builder) *string { return &kubernetes(b).Server })),
-	parse.Once("namespace", "of the Service; in a pod, the pod's",
+	parse.Once("namespace", "the Service's namespace; default in a pod: the pod's namespace",
 		storeWord(func(b *builder) *string { return &kubernetes(b).Namespace })),
 	parse.Once("service", "the Service's name; required",
 		storeWord(func(b *builder) *string { return &kubernetes(b).Service })),
-	parse.Once("port_name", "which of the Service's ports",
+	parse.Once("port_name", "the name of the Service's port; needed if the Service has several ports",
 		storeWord(func(b *builder) *string { return &kubernetes(b).PortName })),
 }, httpClientRows(func(b *builder) *HTTPClient { return &kubernetes(b).HTTPClient })...)
 
@@ -168,7 +168,7 @@ var consulKeywords = append(keyword.Table[builder]{
 		consul(b).Tags = append(consul(b).Tags, "")
 		storeWord(func(b *builder) *string { return &consul(b).Tags[len(consul(b).Tags)-1] })(b, s)
 	}),
-	parse.Once("datacenter", "that of the server",
+	parse.Once("datacenter", "the datacenter to look in; default: the datacenter of the Consul agent",
 		storeWord(func(b *builder) *string { return &consul(b).Datacenter })),
 }, httpClientRows(func(b *builder) *HTTPClient { return &consul(b).HTTPClient })...)
 

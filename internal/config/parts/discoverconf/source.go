@@ -157,16 +157,16 @@ func storeInterval(at func(*builder) *time.Duration) func(*builder, *syntax.Stat
 // httpClientRows returns the keywords of every source that speaks HTTP.
 func httpClientRows(at func(*builder) *HTTPClient) keyword.Table[builder] {
 	return keyword.Table[builder]{
-		parse.Once("ca_file", "PATH: the roots that verify the server; the system's",
+		parse.Once("ca_file", "PATH: the CA certificates that verify the server; default: the system's CAs",
 			parse.Path(func(b *builder) *string { return &at(b).CAFile })),
-		parse.Once("server_name", "the name in the server's certificate; the URL's host",
+		parse.Once("server_name", "the name in the server's certificate; default: the URL's host",
 			storeWord(func(b *builder) *string { return &at(b).ServerName })),
 		parse.Once("cert_file", "PATH: a client certificate",
 			parse.Path(func(b *builder) *string { return &at(b).CertFile })),
-		parse.Once("key_file", "PATH: its key", parse.Path(func(b *builder) *string { return &at(b).KeyFile })),
-		parse.Once("token_file", "PATH: a bearer token",
+		parse.Once("key_file", "PATH: the key of the client certificate", parse.Path(func(b *builder) *string { return &at(b).KeyFile })),
+		parse.Once("token_file", "PATH: a file with a bearer token",
 			parse.Path(func(b *builder) *string { return &at(b).TokenFile })),
-		parse.Once("user", "for basic authentication", storeWord(func(b *builder) *string { return &at(b).User })),
+		parse.Once("user", "the user for basic authentication", storeWord(func(b *builder) *string { return &at(b).User })),
 		parse.Once("password_file", "PATH: the user's password",
 			parse.Path(func(b *builder) *string { return &at(b).PasswordFile })),
 	}
@@ -187,7 +187,7 @@ func (b *builder) checkHTTPClient(s *syntax.Statement, c *HTTPClient, server str
 }
 
 var urlSourceKeywords = append(keyword.Table[builder]{
-	parse.Once("interval", "the time between two requests; 5 s",
+	parse.Once("interval", "the time between two requests; default: 5 s",
 		storeInterval(func(b *builder) *time.Duration { return &sourceOf(b).URL.Interval })),
 }, httpClientRows(func(b *builder) *HTTPClient { return &sourceOf(b).URL.HTTPClient })...)
 

@@ -15,7 +15,7 @@ import (
 // Part defines the block machines.
 var Part = &config.Part{
 	Keyword: "machines",
-	Help:    "asks the agents of the real servers, and the other directors, how they are",
+	Help:    "polls the agents of the real servers, and the other directors, for their state",
 	Sections: func() []keyword.Section {
 		return []keyword.Section{
 			machinesKeywords.Section("machines"),
@@ -42,9 +42,9 @@ type Machines struct {
 }
 
 var machinesKeywords = keyword.Table[builder]{
-	parse.Row("director", "ADDRESS of a director, one line for each; they show each other's status",
+	parse.Row("director", "ADDRESS of a director, one line for each. The directors then show each other's status",
 		(*builder).readDirector),
-	parse.Once("key_file", "made by drover machines key; /etc/drover/director.key",
+	parse.Once("key_file", "the key that drover machines key has made; default: /etc/drover/director.key",
 		func(b *builder, s *syntax.Statement) {
 			if path := b.Text(s); filepath.IsAbs(path) {
 				b.machines.KeyFile = path
@@ -52,12 +52,12 @@ var machinesKeywords = keyword.Table[builder]{
 				b.Errorf(s, "%q: expected a path that begins with /", path)
 			}
 		}),
-	parse.Once("agent_port", "TCP; 8850", func(b *builder, s *syntax.Statement) {
+	parse.Once("agent_port", "the agents' TCP port; default: 8850", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.NumberIn(s, b.Text(s), 1, 65535); ok {
 			b.machines.AgentPort = uint16(n)
 		}
 	}),
-	parse.Once("director_port", "TCP; 8851", func(b *builder, s *syntax.Statement) {
+	parse.Once("director_port", "the directors' TCP port; default: 8851", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.NumberIn(s, b.Text(s), 1, 65535); ok {
 			b.machines.DirectorPort = uint16(n)
 		}

@@ -58,7 +58,7 @@ var connectionSyncKeywords = keyword.Table[builder]{
 	}),
 	parse.Row("peer", "ADDRESS [PORT] of another director, one line for each; replaces multicast",
 		(*builder).readSyncPeer),
-	parse.Once("port", "UDP; 8849", func(b *builder, s *syntax.Statement) {
+	parse.Once("port", "the UDP port of the messages; default: 8849", func(b *builder, s *syntax.Statement) {
 		if n, ok := b.NumberIn(s, b.Text(s), 1, 65535); ok {
 			b.sync.Port = uint16(n)
 		}

@@ -49,8 +49,8 @@ func lastName(b *builder) *nameBuild { return b.zone.names[len(b.zone.names)-1] 
 
 var nameKeywords = keyword.Table[builder]{
 	parse.Once("policy", "weight (the default), failover, network, or network failover", (*builder).readPolicy),
-	parse.Row("site", "NAME [weight N]: a site that serves this name, in the order of failover; the weight is 1 "+
-		"to 1000; required, may be repeated",
+	parse.Row("site", "NAME [weight N]: a site that serves this name. The order of the lines is the order of "+
+		"failover. The weight is 1 to 1000; required, may be repeated",
 		func(b *builder, s *syntax.Statement) {
 			lastName(b).sites = append(lastName(b).sites, s)
 		}),

@@ -34,7 +34,7 @@ func lastSite(b *builder) *siteBuild { return b.zone.sites[len(b.zone.sites)-1] 
 func siteChecks(b *builder) (*config.Builder, *config.Server) { return b.Builder, &lastSite(b).server }
 
 var siteKeywords = slices.Concat(keyword.Table[builder]{
-	parse.Row("address", "ADDRESS...: the site's VIPs, of both families; each is checked; required",
+	parse.Row("address", "ADDRESS...: the site's IPv4 and IPv6 VIPs. The checks test each address; required",
 		func(b *builder, s *syntax.Statement) {
 			if b.Text(s) != "" {
 				lastSite(b).Addresses = b.addAddresses(s, lastSite(b).Addresses, s.Values())

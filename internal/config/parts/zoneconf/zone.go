@@ -92,15 +92,15 @@ type zoneBuild struct {
 }
 
 var zoneKeywords = slices.Concat(keyword.Table[builder]{
-	parse.Row("listen", "ADDRESS [PORT]: answers there by UDP and TCP, also on a VIP that is elsewhere at "+
-		"present; required, may be repeated",
+	parse.Row("listen", "ADDRESS [PORT] at which the director answers by UDP and TCP. The address may be a VIP "+
+		"that another director holds at present; required, may be repeated",
 		(*builder).readListen),
 	parse.Row("nameserver",
-		"NAME [ADDRESS...]: an NS record, as in the parent zone; a name inside the zone needs its "+
-			"addresses; required, may be repeated",
+		"NAME [ADDRESS...]: an NS record, as in the parent zone. A name inside the "+
+			"zone needs its addresses; required, may be repeated",
 		(*builder).readZoneServer),
-	parse.Once("ttl", "how long resolvers keep an answer; 30 s", (*builder).readTTL),
-	parse.Once("rate_limit", "UDP responses a second to one /24 or /56; 200; 0 turns it off",
+	parse.Once("ttl", "how long resolvers keep an answer; default: 30 s", (*builder).readTTL),
+	parse.Once("rate_limit", "the most UDP responses a second to one /24 or /56 network. 0 turns the limit off; default: 200",
 		parse.Int(0, 1_000_000, func(b *builder) *int { return &b.zone.RateLimit })),
 	parse.Row("site", "NAME { ... }: a site, with its addresses and checks", (*builder).readSite),
 	parse.Row("name", "NAME { ... }: a name below the zone, or @ for the zone itself, and its sites",
