@@ -45,9 +45,10 @@ func newAppendOnlyCommand(env *ui.Env) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "append-only FOLDER [DAYS|off]",
 		Short: "On the store: keep the servers from erasing their backups",
-		Long: `Show or set whether the repository in FOLDER is append-only. If it is, a key
-that drover backup serve confines can't change or remove a backup. This machine
-prunes instead, and keeps all that it takes to go back DAYS, such as 30d.`,
+		Long: `Show or set whether the repository in FOLDER is append-only. A server whose SSH
+key is confined to "drover backup serve" can't change or remove a backup in an
+append-only repository. This machine removes the old backups instead. It keeps
+every backup that is needed to go back DAYS, such as 30d.`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			if len(args) < 1 || len(args) > 2 || args[0] == "" {
 				return usage.Errorf("expected the repository's folder, and maybe days such as 30d, or off")

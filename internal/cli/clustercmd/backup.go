@@ -24,8 +24,10 @@ func newBackupCommand(env *ui.Env) *cobra.Command {
 		Long: `Save the cluster's state in this machine's cluster folder. Voters and directors
 also do that by themselves, each hour and before a machine is removed.
 
-Those backups need a director that has its keys. For the loss of all directors,
-run it with --export on one of them, and keep the file and its password elsewhere.`,
+Only a director that still has its keys can restore such a backup. To prepare
+for the loss of all directors, run this command with --export on a director. The
+export also holds that director's keys. Keep the file and its password on
+another machine.`,
 		Example: "  drover cluster backup --export /mnt/safe/cluster.zip --password-file export.pw",
 		Args:    usage.NoArgs,
 		RunE: withSession(env, func(cmd *cobra.Command, s *cluster.Session, _ []string) error {

@@ -48,7 +48,7 @@ the cluster there. Then run it on the others with --director.`,
 		}),
 	}
 
-	cmd.Flags().Func("address", "the new `ADDRESS` (default: that towards the others)", addressInto(&request.Address))
+	cmd.Flags().Func("address", "the new `ADDRESS` (default: the address that leads to the other machines)", addressInto(&request.Address))
 	cmd.Flags().Func("director", "the new `ADDRESS` of a director that has moved too", addressInto(&request.Director))
 	cmd.Flags().BoolVar(&request.Force, "force", false, "without a quorum, recover the cluster here")
 

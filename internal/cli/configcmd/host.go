@@ -24,7 +24,7 @@ type CheckOptions struct {
 }
 
 // HostUsage is the help of the flag --host.
-const HostUsage = "run the scripts and health checks too, and fail"
+const HostUsage = "also run the scripts and health checks; their results count in the exit status"
 
 // harmStatuses are the exit statuses of --host. The packages' script depends on them.
 var harmStatuses = map[plan.Harm]int{plan.Loses: 7, plan.Flawed: 8}

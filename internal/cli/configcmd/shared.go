@@ -27,8 +27,9 @@ func sharingCommands(env *ui.Env) []*cobra.Command {
 			Long: `Show whether the directors of the cluster share one keepalived.conf, and the
 state of each.
 
-Exit status: 0 if nothing is shared, or if all that share it run it; 1 on an
-error; 2 if one of them does not, or if there is no quorum.`,
+Exit status: 0 if nothing is shared, or if each director that shares the file
+runs it; 1 on an error; 2 if such a director does not run the shared file, or if
+there is no quorum.`,
 		}),
 		newSharingCommand(env, "POST /v1/config/take", &cobra.Command{
 			Use:   "take",

@@ -39,7 +39,7 @@ the caches of WordPress, Laravel and Symfony don't count.`
 		return nil
 	})
 
-	cmd.Flags().BoolVar(&want.DropFiles, "drop-files", false, "go on although FOLDER lacks changes of the site's")
+	cmd.Flags().BoolVar(&want.DropFiles, "drop-files", false, "go on although the site has files or changes that FOLDER lacks")
 	f.addRevertFlag(cmd)
 	return cmd
 }

@@ -29,7 +29,8 @@ The machines must be bare, and no other machine may answer for a VIP. Their
 addresses and the VIPs may differ from the old ones.
 
 The machine with the role backup reads the place as root, and writes nothing
-there. If that is no database server, the first database server does.
+there. If that machine is not a database server, the first database server
+reads the place instead.
 
 Jobs, mail, alerts and the hourly copy stay on hold, so a drill is harmless.
 To start them, run: drover deploy apply --go-live`,

@@ -46,7 +46,7 @@ won't use: one that is disabled, drained, or not in the writer's pool.`,
 		}),
 	}
 
-	cmd.Flags().StringVar(&to, "to", "", "`NAME` of the new primary (default: the farthest replica)")
+	cmd.Flags().StringVar(&to, "to", "", "`NAME` of the new primary (default: the replica that is furthest ahead)")
 	cmd.Flags().Var(units.Duration(&wait, mariadb.DefaultCatchUpTimeout), "wait",
 		"how long the replica may take to catch up")
 	cmd.Flags().BoolVar(&force, "force", false, "go ahead even if the directors won't use the new primary")
@@ -80,7 +80,7 @@ Before you add --accept-loss, make sure that the old primary is really down.`,
 		}),
 	}
 
-	cmd.Flags().StringVar(&o.To, "to", "", "`NAME` of the new primary (default: the farthest server)")
+	cmd.Flags().StringVar(&o.To, "to", "", "`NAME` of the new primary (default: the server that has received the most)")
 	cmd.Flags().BoolVar(&o.AcceptLoss, "accept-loss", false, "go ahead even if acknowledged commits could be lost")
 	return cmd
 }
@@ -123,9 +123,10 @@ func (m *mariadbCommands) aloneCommand() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "alone",
 		Short: "Let the primary commit without a replica",
-		Long: `Commits wait until a replica has them. Run this before you stop the last
-replica, or after it has died. It ends when a replica is back and has caught up.
-Until then, failover refuses because commits could be lost.`,
+		Long: `Let the primary commit without a replica. Normally, each commit waits until a
+replica has it. Run this before you stop the last replica, or after that replica
+has died. Commits wait again once a replica is back and has caught up. Until
+then, failover refuses because commits could be lost.`,
 		Args: usage.NoArgs,
 		RunE: m.onCluster(func(ctx context.Context, c *mariadb.Cluster) (err error) {
 			name := ""
