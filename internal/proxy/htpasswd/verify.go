@@ -14,7 +14,8 @@ import (
 const (
 	longestPassword = 1024 // bytes; the time of $5$ and $6$ grows with the length
 	longestWait     = 10 * time.Second
-	abandonPenalty  = time.Second // how long a lane stays closed after a guess that was not hashed
+	abandonPenalty  = time.Second            // how long a lane stays closed after a guess that was not hashed
+	shortestGuess   = 100 * time.Millisecond // how long a wrong password holds its lane, however fast its hash is
 )
 
 // Errors returned by Verify. It also fails if the file can't be read.
@@ -80,11 +81,15 @@ func (v *Verifier) Verify(ctx context.Context, l *List, client netip.Addr, name,
 		time.AfterFunc(abandonPenalty, lane.leave)
 		return ErrBusy
 	}
-	defer lane.leave()
 	defer v.slots.leave()
 
+	var penalty time.Duration
+	defer func() { time.AfterFunc(penalty, lane.leave) }()
+
 	// Another client may have proven the password meanwhile.
+	began := time.Now()
 	if !isProven() && !isRight() {
+		penalty = shortestGuess - time.Since(began)
 		return ErrWrong
 	}
 

@@ -273,6 +273,30 @@ func TestGuessesTakeTurns(t *testing.T) {
 	}
 }
 
+func TestFastHashAllowsTenGuessesASecond(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		v := NewVerifier()
+		l := NewList(&model.BasicAuth{Users: []model.User{{Name: "ann", Hash: "{PLAIN}a"}, {Name: "bob", Hash: "{PLAIN}b"}}}, nil)
+		start := time.Now()
+
+		expect(t, v, l, "bob:b", nil)
+		expect(t, v, l, "ann:x", ErrWrong)
+		expect(t, v, l, "bob:b", nil)
+		if took := time.Since(start); took != 0 {
+			t.Errorf("a login, one typing error and a proven password took %v", took)
+		}
+
+		for guess := range 9 {
+			expect(t, v, l, fmt.Sprint("ann:", guess), ErrWrong)
+		}
+
+		expect(t, v, l, "ann:a", nil)
+		if took := time.Since(start); took != time.Second {
+			t.Errorf("the eleventh guess was answered after %v, want 1s", took)
+		}
+	})
+}
+
 func TestProofIsForOneClient(t *testing.T) {
 	var p proof
 	password := quickHash{1}
