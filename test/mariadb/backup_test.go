@@ -28,6 +28,15 @@ func (n *node) backup(args ...string) string {
 	return n.in(n.host, append([]string{"drover", "backup", "-f", n.path("drover.conf"), "--state", n.path("state")}, args...)...)
 }
 
+// backUpByScript takes a full backup with the script of drover backup script. Its error has the script's messages.
+func (n *node) backUpByScript() error {
+	n.t.Helper()
+	n.write("backup.sh", n.in(n.host, "drover", "backup", "script", "-f", n.path("drover.conf")))
+
+	_, err := n.lab.Exec(n.t.Context(), n.host, "bash", n.path("backup.sh"), "full")
+	return err
+}
+
 func (n *node) backups() (s wire.BackupStatus) {
 	n.must(json.Unmarshal([]byte(n.backup("status", "--json")), &s))
 	return s
@@ -112,6 +121,14 @@ func TestSlowBackupOfAFullServer(t *testing.T) {
 	db.backup("run")
 	db.backup("restore", "--table", "shop.orders")
 
+	const advice = "no free connection: raise max_connections, or use drover backup run"
+	if !onMySQL {
+		// The script's queries get that connection, but mariadb-backup may need a second one.
+		if err := db.backUpByScript(); err != nil {
+			s.contains(err.Error(), advice)
+		}
+	}
+
 	for free := 1; free <= 4; free++ {
 		t.Log(free, "more are left, so the backup program may begin its archive before it runs out")
 		must.Get(root.ExecContext(t.Context(), fmt.Sprint("SET GLOBAL max_connections=", 10+free)))
@@ -124,6 +141,8 @@ func TestSlowBackupOfAFullServer(t *testing.T) {
 		fill("boss")
 		return db.root.Ping() != nil
 	})
+
+	s.contains(fmt.Sprint(db.backUpByScript()), advice)
 
 	must.Get(root.ExecContext(t.Context(), "INSERT INTO shop.orders VALUES (7)"+either("; SET GLOBAL require_secure_transport=1", "")))
 	db.backup("run")

@@ -75,11 +75,17 @@ has() { [ -f "$1.zst" ] || [ -f "$1.zst.age" ]; }
 
 incomplete() { [ "$(field "$1" partial)" = true ]; }
 
+explain_full_server() { # standard input has the errors of a database client
+  ! grep -q 'ERROR 1040\|Too many connections' ||
+    say "The database has no free connection: raise max_connections, or use drover backup run, which can use the admin port."
+}
+
 mariadb_backup() { # its exit status alone does not prove success
   if ! mariadb-backup "$@" 2>"$work/log" || ! grep -q 'completed OK!' "$work/log"; then
     grep -i -m 5 'error\|fail' "$work/log" >&2 || tail -n 3 "$work/log" >&2
     ! grep -q 'error number 24' "$work/log" ||
       say "It opens every table at once: raise ulimit -Hn, which is $(ulimit -Hn)."
+    explain_full_server <"$work/log"
     fail "mariadb-backup has failed"
   fi
   rm "$work/log"
@@ -173,9 +179,12 @@ find_losses() { # since the last complete backup
 # ---- Making a backup
 
 ask() { # ask QUERY
-  local client=(mysql --no-defaults)
+  local client=(mysql --no-defaults) errors status=0
   ! command -v mariadb >/dev/null || client=(mariadb --no-defaults --skip-ssl)
-  "${client[@]}" --socket="$socket" --user="$user" -NBre "$1"
+  { errors=$("${client[@]}" --socket="$socket" --user="$user" -NBre "$1" 2>&1 >&3) || status=$?; } 3>&1
+  [ -z "$errors" ] || say "$errors"
+  explain_full_server <<<"$errors"
+  return "$status"
 }
 
 describe_database() { # a data directory that was restored or upgraded is another one
