@@ -112,6 +112,7 @@ func restoreThroughSQL(t *testing.T, vouched bool) {
 	s.sql("SET foreign_key_checks=0; DROP TABLE shop.orders") // items still refers to it
 	restore("--table=shop.orders")
 	s.sql("USE shop; CREATE TABLE later (n INT); DROP VIEW a_outer; CREATE VIEW other AS SELECT 1; TRUNCATE parts")
+	s.sql("SET GLOBAL TRANSACTION ISOLATION LEVEL READ COMMITTED") // see the table bookings
 	restore("--all")
 	s.sql("DROP DATABASE shop")
 	restore("--database=shop")

@@ -63,6 +63,13 @@ func TestSlowCloneOfAwkwardData(t *testing.T) {
 		CREATE DEFINER=gone VIEW v AS SELECT id FROM orders; CREATE VIEW w AS SELECT id FROM v; DROP USER gone`)
 	db1.sql("USE shop; CREATE TABLE computed (n INT AS (7) STORED); INSERT INTO computed VALUES (), ()")
 	db1.sql("USE shop; SET NAMES gbk; CREATE TRIGGER named BEFORE DELETE ON days FOR EACH ROW DO '\xd5\x5c'; SET NAMES utf8mb4")
+	if !onMySQL { // below REPEATABLE READ, MariaDB 11.8 finds false duplicates if these rows come partition by partition
+		db1.sql(`USE shop; CREATE TABLE bookings (room INT PRIMARY KEY, guest CHAR(9) NOT NULL, s DATE, e DATE, PERIOD FOR stay (s, e),
+			UNIQUE (room, stay WITHOUT OVERLAPS)) PARTITION BY HASH (room) PARTITIONS 2;
+			INSERT bookings SELECT seq, 'ann', '2020-01-01', '2021-01-01' FROM seq_1_to_9`)
+		db2.sql("SET GLOBAL TRANSACTION ISOLATION LEVEL READ COMMITTED")
+	}
+
 	db1.ok("verify", "shop.orders") // not days: a replica of MariaDB 11.8 computes the column in its own time zone
 	s.must(errors.Join(os.Mkdir(db1.path("data/.cache"), 0o700), os.Mkdir(db2.path("data/lost+found"), 0o700)))
 	db2.write("data/shop/export.txt", "")
