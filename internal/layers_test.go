@@ -214,7 +214,7 @@ var layers = []layer{
 	{"cli/exit", nil},
 	{"cli/cmdtree", nil},
 	{"cli/human", []string{"text/english"}},
-	{"cli/usage", []string{"cli/exit"}},
+	{"cli/usage", []string{"text/english", "cli/exit"}},
 	{"cli/ui", []string{"text/progress", "cli/human"}},
 	{"cli/version", []string{"cli/usage", "cli/ui"}},
 	{"cli/help", []string{"cli/exit", "cli/cmdtree", "cli/usage", "cli/ui"}},

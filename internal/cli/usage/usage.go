@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/drover-lvs/drover/internal/cli/exit"
+	"github.com/drover-lvs/drover/internal/text/english"
 )
 
 // Errorf is like fmt.Errorf, but the error makes the program exit with status 2.
@@ -34,7 +35,7 @@ func NoSubcommand(cmd *cobra.Command, args []string) error {
 func ExactArgs(names string, n int) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != n {
-			return Errorf("%s: expected %s, got %d arguments", cmd.CommandPath(), names, len(args))
+			return Errorf("%s: expected %s, got %s", cmd.CommandPath(), names, english.Count(len(args), "argument"))
 		}
 		return nil
 	}
