@@ -3,7 +3,9 @@ package packaging
 
 import "embed"
 
+//go:generate go run ../test/licenses
+
 // Files has the files by their paths in this folder.
 //
-//go:embed install.sh examples logrotate monitoring scripts systemd sysusers
+//go:embed install.sh examples licenses/copyright licenses/*.txt logrotate monitoring scripts systemd sysusers
 var Files embed.FS

@@ -26,10 +26,10 @@ if [ -n "${PROGRAM:-}" ]; then
   install -m 755 "$PROGRAM" "$root/usr/sbin/drover"
   ln -s drover "$root/usr/sbin/ipvsadm"
 else
-  CGO_ENABLED=0 GOARCH=$arch go build -trimpath -ldflags=-s -o "$root/usr/sbin/" ./cmd/...
+  deploy/build.sh "$arch" "$root/usr/sbin"
 fi
 for name in ipvsadm-save ipvsadm-restore; do ln -s ipvsadm "$root/usr/sbin/$name"; done
-install -m 644 LICENSE "$root/usr/share/doc/drover/"
+install -m 644 LICENSE deploy/licenses/{copyright,*.txt} "$root/usr/share/doc/drover/"
 echo 'root:x:0:0:root:/:' >"$root/etc/passwd"
 echo 'root:x:0:' >"$root/etc/group"
 pack --directory "$root" --file "$work/layer.tar" etc run tmp usr var

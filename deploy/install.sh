@@ -27,6 +27,12 @@ wanted() { # wanted UNIT...
   for unit in "$@"; do ln -sf "../$unit" "$folder/$unit"; done
 }
 
+man_pages() {
+  local page folder=$to/share/man/man8
+  install -D -m 644 -t "$folder" "$PAGES"/man8/*
+  for page in "$PAGES"/man8/*; do gzip -9 --no-name --force "$folder/${page##*/}"; done
+}
+
 install_drover() {
   local unit
   install -D -m 755 "$PROGRAM" "$to/sbin/drover"
@@ -53,7 +59,9 @@ install_drover() {
   for folder in lib pages public sql; do # the site of the LAMP guide
     install -D -m 644 -t "$to/share/drover/shop/$folder" "$here/../internal/lab/lamp/shop/$folder"/*
   done
-  install -D -m 644 -t "$to/share/man/man8" "$PAGES"/man8/*
+  install -D -m 644 -t "$to/share/doc/drover" "$here/licenses/copyright"
+  install -D -m 644 -t "$to/share/licenses/drover" "$here"/licenses/*.txt # slim systems leave out share/doc
+  man_pages
   install -D -m 644 "$PAGES/drover.bash" "$to/share/bash-completion/completions/drover"
   install -D -m 644 "$PAGES/drover.zsh" "$to/share/zsh/site-functions/_drover"
   install -D -m 644 "$PAGES/drover.zsh" "$to/share/zsh/vendor-completions/_drover" # Debian's
@@ -71,6 +79,7 @@ install_drover-ipvsadm() {
   install -D -m 755 "$here/ipvsadm-service" "$to/lib/drover/ipvsadm-service"
   if [ -f "$unit" ] && ! grep -q /drover/ipvsadm-service "$unit"; then mv "$unit" "$unit.distrib"; fi
   units ipvsadm.service
+  install -D -m 644 -t "$to/share/doc/drover-ipvsadm" "$here/licenses/copyright"
 }
 
 for package in "$@"; do "install_$package"; done

@@ -4,7 +4,8 @@ name: drover-ipvsadm
 arch: all
 version: ${VERSION}
 section: net
-maintainer: The Drover authors <drover@localhost>
+priority: optional
+maintainer: ${MAINTAINER}
 description: |-
   ipvsadm for Drover
   The commands ipvsadm, ipvsadm-save and ipvsadm-restore administer Drover's
@@ -14,6 +15,8 @@ license: Apache-2.0
 depends: [drover]
 contents:
   - {src: files, dst: /, type: tree}
+rpm:
+  buildhost: localhost # the same for each builder
 deb:
   triggers:
     # These run postinstall after a downgrade of drover, and after a removal of keepalived.
@@ -21,13 +24,13 @@ deb:
 overrides:
   deb:
     scripts:
-      preinstall: scripts/ipvsadm-preinstall.sh
-      postinstall: scripts/ipvsadm-postinstall.sh
-      postremove: scripts/ipvsadm-postremove.sh
+      preinstall: deploy/scripts/ipvsadm-preinstall.sh
+      postinstall: deploy/scripts/ipvsadm-postinstall.sh
+      postremove: deploy/scripts/ipvsadm-postremove.sh
   rpm: # which has no diversions
     depends: [drover >= 0.4.0~]
     provides: [ipvsadm]
     conflicts: [ipvsadm]
     scripts:
-      postinstall: scripts/ipvsadm-postinstall.sh
-      preremove: scripts/ipvsadm-preremove.sh
+      postinstall: deploy/scripts/ipvsadm-postinstall.sh
+      preremove: deploy/scripts/ipvsadm-preremove.sh

@@ -3,7 +3,8 @@ name: drover
 arch: ${ARCH}
 version: ${VERSION}
 section: net
-maintainer: The Drover authors <drover@localhost>
+priority: optional
+maintainer: ${MAINTAINER}
 description: |-
   Linux Virtual Server cluster in one program
   A layer-4 load balancer with an XDP data plane of its own. It is driven by
@@ -14,6 +15,9 @@ contents:
   - {src: files, dst: /, type: tree}
   - {dst: /etc/drover, type: dir}
   - {src: files/usr/share/drover/logrotate/drover-proxy, dst: /etc/logrotate.d/drover-proxy, type: config|noreplace}
+  - {src: deploy/nfpm/drover.lintian, dst: /usr/share/lintian/overrides/drover, packager: deb, file_info: {mode: 0644}}
+rpm:
+  buildhost: localhost # the same for each builder
 # Every director may run ip. The recommended packages serve keywords of a keepalived.conf and the tunnels; the suggested ones
 # serve file sync, the database, backups, the firewall import and the lab. TestProgramsAreDeclared compares them with the code.
 overrides:
@@ -23,15 +27,15 @@ overrides:
     suggests: [acl, age, bird2, curl, debootstrap, frr, git, iptables, mariadb-backup, mariadb-client, mariadb-server, mysql-client, mysql-server,
       nginx, openssh-client, openssh-server, rsync, zstd]
     scripts:
-      postinstall: scripts/postinstall.sh
-      preremove: scripts/preremove.sh
-      postremove: scripts/postremove.sh
+      postinstall: deploy/scripts/postinstall.sh
+      preremove: deploy/scripts/preremove.sh
+      postremove: deploy/scripts/postremove.sh
   rpm:
     depends: [iproute, util-linux]
     recommends: [drover-ipvsadm, ca-certificates, kmod, logrotate, nftables, tar]
     suggests: [acl, age, bird, curl, debootstrap, frr, git, iptables, mariadb-backup, mariadb, mariadb-server, mysql, mysql-server,
       nginx, openssh-clients, openssh-server, rsync, zstd]
     scripts:
-      postinstall: scripts/postinstall.sh
-      preremove: scripts/preremove.sh
-      postremove: scripts/postremove.sh
+      postinstall: deploy/scripts/postinstall.sh
+      preremove: deploy/scripts/preremove.sh
+      postremove: deploy/scripts/postremove.sh

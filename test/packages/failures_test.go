@@ -19,11 +19,11 @@ func testFailures(t *testing.T, n *network) {
 	m.booted()
 	m.copyIn(packageFile(t, "drover_*_amd64.deb"))
 	m.copyIn(packageFile(t, "drover-ipvsadm_*.deb"))
-	m.copyReleased(release.V020, "0.2.0")
+	m.copyReleased(release.V020, "deb")
 	m.obstruct(obstacle)
 	m.withFile("drover", obstacle)
 	m.withFile("drover-ipvsadm", obstacle)
-	m.run("dpkg -i old-drover.deb")
+	m.run("dpkg -i old/drover_*.deb")
 
 	stock := m.run(ipvsadmFiles)
 	m.steps([]step{
@@ -87,9 +87,9 @@ func staysDisabled(m *machine, stock string) {
 // without the command ipvsadm.
 func startsReleased(t *testing.T, m *machine) {
 	if m.net.release == debian.Bookworm {
-		m.run("dpkg -i old-drover-ipvsadm.deb")
+		m.run("dpkg -i old/drover-ipvsadm_*.deb")
 	} else {
-		m.fails("dpkg -i old-drover-ipvsadm.deb", "trying to overwrite")
+		m.fails("dpkg -i old/drover-ipvsadm_*.deb", "trying to overwrite")
 	}
 
 	m.write("/etc/keepalived/keepalived.conf", site)
@@ -189,6 +189,6 @@ func keepsUnpackaged(_ *testing.T, m *machine) {
 
 func outlastsDowngrade(_ *testing.T, m *machine) {
 	m.run("systemctl stop drover && drover datapath unload && dpkg -i drover-ipvsadm_*.deb")
-	m.equals("dpkg -i old-drover.deb >/dev/null 2>&1 && realpath /usr/sbin/ipvsadm", "/usr/sbin/drover\n")
+	m.equals("dpkg -i old/drover_*.deb >/dev/null 2>&1 && realpath /usr/sbin/ipvsadm", "/usr/sbin/drover\n")
 	m.equals("dpkg -i drover_*_amd64.deb >/dev/null && realpath /usr/sbin/ipvsadm", "/usr/lib/drover/ipvsadm\n")
 }

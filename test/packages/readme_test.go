@@ -52,5 +52,5 @@ func typesReadme(t *testing.T, m *machine) {
 
 	m.followReadme()
 	m.net.answers(t, vip, "rs1")
-	m.equals("systemctl is-active keepalived drover; ipvsadm -Sn | grep -c "+vip, "inactive\nactive\n2\n")
+	m.equals("systemctl is-active keepalived drover; ipvsadm -Sn | grep -c "+vip, "failed\nactive\n2\n")
 }

@@ -5,8 +5,6 @@ package packages
 import (
 	"strings"
 	"testing"
-
-	"github.com/drover-lvs/drover/internal/lab/debian"
 )
 
 // TestRealServer checks that a real server has its VIP after a reboot, and never answers ARP for
@@ -27,7 +25,8 @@ func testRealServer(t *testing.T, n *network) {
 			m.run("apt-get purge -y drover drover-ipvsadm")
 			m.left(t, before)
 		}},
-		{"the rpm", func(t *testing.T, m *machine) { rpm(t, m, before) }},
+		{"the rpm", func(t *testing.T, m *machine) { installsRPM(t, m, before) }},
+		{"the rpm upgrades a release", func(t *testing.T, m *machine) { upgradesRPM(t, m, before) }},
 	})
 }
 
@@ -91,53 +90,4 @@ func lacksBPF(t *testing.T, m *machine) {
 
 	m.awaitLog("the kernel lacks BPF")
 	m.run("systemctl stop drover; rm -r /etc/systemd/system/drover.service.d /etc/keepalived/keepalived.conf; systemctl daemon-reload")
-}
-
-// rpm installs the .rpm on Debian. rpm runs its scripts as usual there, but knows no other package.
-func rpm(t *testing.T, m *machine, before string) {
-	m.copyIn(packageFile(t, "drover-[0-9]*.x86_64.rpm"))
-	options := " --nodeps --noplugins " // Debian 13's plugin unshare runs the scripts in an empty network namespace
-	if m.net.release == debian.Bookworm {
-		options += "--force-debian "
-	}
-
-	m.copyIn(packageFile(t, "drover-ipvsadm-*.rpm"))
-	m.run("dpkg --purge ipvsadm") // whose place drover-ipvsadm takes
-	m.write(redHatRules, "-A -t 192.0.2.102:80 -s rr")
-	m.run("rpm --install" + options + "drover-*.rpm && ipvsadm -Ln")
-	m.prints("rpm -q --requires drover", "iproute")
-	m.write("/etc/keepalived/keepalived.conf", site)
-	m.run("systemctl start drover && drover datapath status && drover realserver up --vip 192.0.2.101")
-	savesRules(m)
-
-	pid := m.run("systemctl show -P MainPID drover")
-	said := m.run("rpm --upgrade --force" + options + "drover-*.rpm")
-	now := m.run("systemctl is-active drover; systemctl show -P MainPID drover")
-	if now == "active\n"+pid || !strings.HasPrefix(now, "active") {
-		t.Errorf("after the upgrade the director is %s, was %s\n%s", now, pid, said)
-	}
-
-	m.run("rpm --erase" + options + "drover drover-ipvsadm")
-	m.left(t, before)
-	m.run("test ! -L /etc/systemd/system/multi-user.target.wants/ipvsadm.service")
-}
-
-const redHatRules = "/etc/sysconfig/ipvsadm"
-
-// savesRules uses ipvsadm.service as on Red Hat, beside a director.
-func savesRules(m *machine) {
-	const first, second = "-A -t 192.0.2.102:80 -s rr\n", "-A -t 192.0.2.103:80 -s rr\n"
-	m.equals("systemctl show -P WantedBy ipvsadm | xargs; systemctl is-enabled ipvsadm", "\ndisabled\n")
-
-	m.wait("the director has recorded its service", func() error {
-		_, err := m.try("grep " + vip + " /var/lib/drover/*.json")
-		return err
-	})
-
-	m.run("systemctl enable --now ipvsadm && ipvsadm " + second + "systemctl stop ipvsadm")
-	m.equals("sort "+redHatRules, first+second)
-	m.equals("cat "+redHatRules+".save", first)
-	m.run("systemctl start ipvsadm && systemctl stop drover && drover datapath unload && systemctl stop ipvsadm")
-	m.equals("systemctl start ipvsadm && ipvsadm -Sn | sort", first+second)
-	m.run("systemctl start drover")
 }

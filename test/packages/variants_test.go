@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/drover-lvs/drover/test/must"
 	"github.com/drover-lvs/drover/test/release"
 )
 
@@ -32,30 +33,15 @@ func newer(t *testing.T) string {
 	return filepath.Join(once(t, "newer", script, "FILE="+packageFile(t, "drover_*_amd64.deb")), "drover_9.deb")
 }
 
-// packRelease does what a release's deploy/packages.sh did, for one architecture and with the program already built.
-const packRelease = `git -C "$SOURCE" archive "$COMMIT" deploy internal/lab/lamp/shop | tar x
-"$PROGRAM" pages pages
-ln -s deploy/scripts scripts
-for package in drover drover-ipvsadm; do
-	rm -rf files
-	PAGES=pages DESTDIR=files deploy/install.sh $package
-	echo 'deb: {compression: none}' >>deploy/nfpm/$package.yaml
-	$(sed -n 's/^nfpm="\(.*\)"$/\1/p' "$SOURCE/deploy/packages.sh") package -f deploy/nfpm/$package.yaml -t old-$package.deb
-done`
-
-// copyReleased puts the packages of a release on a machine, as old-drover.deb and old-drover-ipvsadm.deb.
-func (m *machine) copyReleased(commit, version string) {
+// copyReleased puts the packages of a release on a machine, in the folder old. kind is deb or rpm.
+func (m *machine) copyReleased(commit, kind string) {
 	m.t.Helper()
 
-	source, err := filepath.Abs("../..")
-	if err != nil {
-		m.t.Fatal(err)
+	m.run("mkdir -p old")
+	for _, file := range must.Get(filepath.Glob(release.Packages(m.t, commit) + "/*." + kind)) {
+		m.copyIn(file)
+		m.run("mv " + filepath.Base(file) + " old")
 	}
-
-	folder := once(m.t, "released-"+version, packRelease,
-		"SOURCE="+source, "COMMIT="+commit, "PROGRAM="+release.Program(m.t, commit), "VERSION="+version, "ARCH=amd64")
-	m.copyIn(filepath.Join(folder, "old-drover.deb"))
-	m.copyIn(filepath.Join(folder, "old-drover-ipvsadm.deb"))
 }
 
 // obstruct installs a package that owns a file of Drover's, so that dpkg fails while it unpacks Drover's.

@@ -18,7 +18,7 @@ func TestSlowReleasedWayBack(t *testing.T) {
 	tier.Slow(t)
 	t.Parallel()
 
-	for version, commit := range map[string]string{"0.2.0": release.V020, "0.3.0": release.V030} {
+	for version, commit := range map[string]string{"0.2.0": release.V020, "0.3.0": release.V030, "0.4.0": release.V040} {
 		t.Run(version, func(t *testing.T) {
 			t.Parallel()
 			n := newNetwork(t, "b"+version)
@@ -40,8 +40,8 @@ func testWayBack(t *testing.T, n *network, commit, version string) {
 		m.copyIn(packageFile(t, "drover_*_amd64.deb"))
 		m.copyIn(packageFile(t, "drover-ipvsadm_*.deb"))
 		m.run("mkdir new && mv *.deb new && " + upgrade + " && systemctl disable --now keepalived")
-		m.copyReleased(commit, version)
-		m.run("mv old-drover.deb drover_" + version + "_amd64.deb && mv old-drover-ipvsadm.deb drover-ipvsadm_" + version + "_all.deb")
+		m.copyReleased(commit, "deb")
+		m.run("mv old/* .")
 		m.write("/etc/keepalived/keepalived.conf", strings.Replace(site, "priority 150", "priority "+priority, 1)+synced)
 	}
 
@@ -97,7 +97,7 @@ const rules = "drover save | grep '^[a-z]' | sort"
 func (m *machine) goBack(version string) {
 	m.t.Helper()
 	for line := range strings.Lines(commandsOf(m.t, "docs/guide/installing.md", "Back to the previous release")) {
-		m.run(strings.ReplaceAll(line, "0.3.0", version))
+		m.run(strings.ReplaceAll(line, "0.4.0", version))
 	}
 	m.equals("/proc/$("+directorPID+")/exe version; dpkg --audit", "drover "+version+"\n")
 }

@@ -36,20 +36,33 @@ printf %s "$folder"`
 // Program returns the path of drover as a commit has it. It skips the test in a clone without that commit.
 func Program(t *testing.T, commit string) string {
 	t.Helper()
+	return filepath.Join(folderOf(t, commit), "drover")
+}
+
+// folderOf builds a commit's program, and returns its folder.
+func folderOf(t *testing.T, commit string) string {
+	t.Helper()
 
 	if exec.Command("git", "cat-file", "-e", commit).Run() != nil {
 		t.Skipf("git's history lacks %s: run git fetch --unshallow", commit)
 	}
 
+	return run(t, "build", build, commit)
+}
+
+// run runs a shell script, and returns its standard output.
+func run(t *testing.T, name, script string, args ...string) string {
+	t.Helper()
+
 	var log bytes.Buffer
-	cmd := exec.Command("sh", "-ec", build, "build", commit)
+	cmd := exec.Command("sh", append([]string{"-ec", script, name}, args...)...)
 	cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 	cmd.Stderr = &log
 
-	folder, err := cmd.Output()
+	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("build %s: %v\n%s", commit, err, &log)
+		t.Fatalf("%s %s: %v\n%s", name, args[0], err, &log)
 	}
 
-	return filepath.Join(string(folder), "drover")
+	return string(out)
 }
