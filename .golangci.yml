@@ -10,6 +10,7 @@ run:
     - s3
     - twin
     - fleet
+    - vitals
     - wrongclock
 
 linters:

@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	yearSeed  = flag.Uint64("seed", 1, "of TestSoakDeployYear")
+	seed      = flag.Uint64("seed", 1, "of TestSoakDeployYear and TestSoakGrowth")
 	yearSteps = flag.Int("steps", 100, "how many steps TestSoakDeployYear draws")
 )
 
@@ -57,14 +57,14 @@ func TestSoakDeployYear(t *testing.T) {
 	deploy(t, s, yearFiles)
 	visitors.expectNoFailure("the upgrade")
 
-	y := &year{T: t, site: s, random: rand.New(rand.NewPCG(*yearSeed, 0)), versions: []string{"first"}}
+	y := &year{T: t, site: s, random: rand.New(rand.NewPCG(*seed, 0)), versions: []string{"first"}}
 	y.lines = map[string]string{"ports": "other_ports closed"} // as init has written it
 
 	for n, failedInARow := 1, 0; n <= *yearSteps && failedInARow < 3; n++ {
 		step := pick(y, yearStepKinds...)
 		failedInARow++
 		t.Run(strconv.Itoa(n), func(t *testing.T) {
-			t.Logf("%s: step %d of seed %d, %s", time.Now().Format(time.StampMilli), n, *yearSeed, step.name)
+			t.Logf("%s: step %d of seed %d, %s", time.Now().Format(time.StampMilli), n, *seed, step.name)
 			y.T = t
 			visitors.t = t
 			defer logsOnFailure(t, s)
