@@ -13,6 +13,7 @@ PREFIX ?= /usr
 setup := scripts/setup.sh
 golangci_lint := go run github.com/golangci/golangci-lint/v2/cmd/golangci-lint@v2.16.0
 versitygw := github.com/versity/versitygw/cmd/versitygw@v1.12.0
+actionlint := go run github.com/rhysd/actionlint/cmd/actionlint@v1.7.12
 llvm := 19
 # Pinned, so that a new entry fails the soak, which takes the latest, and not an unrelated change.
 VULNDB ?= v0.0.0-20261105234957-e22db6528018
@@ -49,7 +50,7 @@ needs_test-fleet := ip=iproute2 curl=curl nginx=nginx bird=bird2 /usr/lib/frr/bg
 	libcurator-discovery-java javac=default-jdk-headless node=nodejs npm=npm openssl=openssl \
 	java=default-jre-headless named=bind9 dig=bind9-dnsutils unbound=unbound slapd=slapd ldap-utils \
 	krb5kdc=krb5-kdc kadmin.local=krb5-admin-server kinit=krb5-user runc=runc umoci=umoci skopeo=skopeo
-needs_test-packages := ip=iproute2 debootstrap=debootstrap nsenter=util-linux qemu-aarch64=qemu-user
+needs_test-packages := ip=iproute2 debootstrap=debootstrap nsenter=util-linux qemu-aarch64=qemu-user lintian=lintian rpm=rpm jq=jq
 needs_demo-lamp := $(needs_demo) debootstrap=debootstrap nsenter=util-linux
 needs_bench-lamp := $(needs_demo-lamp) wrk=wrk
 needs_debian13 := debootstrap=debootstrap unshare=util-linux
@@ -59,8 +60,8 @@ needs_browser := $(needs_web) ip=iproute2 nft=nftables sysctl=procps chromium=ch
 	curl=curl slapd=slapd krb5kdc=krb5-kdc kadmin.local=krb5-admin-server kinit=krb5-user
 needs_ci := $(needs_test) $(needs_generate) $(needs_lint) $(needs_web) $(needs_demo-lamp)
 
-# what bpf2go writes
-generated := '*_bpfel.go' '*_bpfel.o' '*/openapi.json'
+# what make generate writes
+generated := '*_bpfel.go' '*_bpfel.o' '*/openapi.json' 'deploy/licenses/*.txt'
 
 .PHONY: help
 help: ## list the targets
@@ -133,12 +134,15 @@ test-console: root setup-browser web-tools
 	$(gotest) -v ./test/console -files '$(FILES)'
 endif
 
-.PHONY: tool-judges tool-oldkernel tool-versitygw tool-wrongclock
+.PHONY: tool-judges tool-oldkernel tool-versitygw tool-vitals tool-wrongclock
 tool-judges:
 	go -C test/proxy/judges build -o $(CURDIR)/bin/tools/judges/ tool
 
 tool-oldkernel:
 	go build -o bin/tools/oldkernel ./test/oldkernel/run
+
+tool-vitals:
+	go build -tags vitals -o bin/tools/vitals ./cmd/drover
 
 tool-wrongclock:
 	go build -tags wrongclock -o bin/tools/wrongclock ./cmd/drover
@@ -215,7 +219,7 @@ bench-lamp: root setup-bench-lamp build ## measure the LAMP site with one, two a
 	DROVER=$(CURDIR)/bin/drover $(gotest) -v -tags lamp,bench -run "^TestBench$$" ./test/lamp
 
 .PHONY: generate
-generate: setup-generate ## compile the BPF programs and their Go bindings, and describe the APIs
+generate: setup-generate ## compile the BPF programs and their Go bindings, describe the APIs, and collect the licences
 	go generate ./...
 
 .PHONY: generate-check
@@ -240,7 +244,8 @@ web-tools: setup-web
 .PHONY: lint vulnerabilities
 lint: setup-lint vulnerabilities ## check style, layers, common mistakes and vulnerabilities
 	$(golangci_lint) run
-	find internal/deploy -name '*.sh' -exec shellcheck {} +
+	find deploy internal/deploy -name '*.sh' -exec shellcheck {} +
+	$(actionlint)
 
 vulnerabilities: setup-lint build
 	scripts/vulnerabilities.sh bin/drover $(VULNDB)
@@ -255,6 +260,10 @@ packages-amd64:
 .PHONY: image
 image: ## write an OCI image to bin/drover-image.tar; ARCH=arm64 for that CPU
 	deploy/image.sh $(VERSION) $(or $(ARCH),$(shell go env GOARCH)) bin/drover-image.tar
+
+.PHONY: release
+release: ## write packages, archives, images, licences and checksums into bin/release
+	deploy/release.sh $(VERSION) amd64 arm64
 
 .PHONY: install
 install: build ## install what the packages have, below DESTDIR and PREFIX (/usr); ipvsadm too with IPVSADM=yes

@@ -61,7 +61,7 @@ var always = []slice{
 		quick+"./test/system",
 		"go test -short -skip=^Test(Slow|Soak|MySQL) -p=1 ./test/mariadb ./test/backup ./test/files",
 		quick+"-p=4 ./internal/datapath ./test/api/... ./cmd/... ./internal/... "+ // the longest first
-			"./test/bench/... ./test/cards ./test/cluster ./test/convert ./test/kernel ./test/oldkernel ./test/suite ./test/twin ./test/verdict",
+			"./test/bench/... ./test/cards ./test/cluster ./test/convert ./test/kernel ./test/licenses ./test/manual ./test/oldkernel ./test/suite ./test/twin ./test/verdict",
 	)},
 	// Milliseconds decide these, so nothing runs beside them.
 	{name: "takeovers", tier: everyday, timeout: 45 * time.Minute, commands: run(quick + "-parallel=8 ./test/system/failover")},
@@ -294,13 +294,20 @@ var siteSlices = []slice{
 	{name: "deploy-month", tier: soakOnly, timeout: 90 * time.Minute, needs: machines + " setup-test", commands: run(lamp + "-run=^TestSoakDeployFirstMonth$")},
 	{name: "deploy-bad-day", tier: soakOnly, timeout: 90 * time.Minute, needs: machines + " setup-test", commands: run(lamp + "-run=^TestSoakDeployBadDay$")},
 	{name: "deploy-servers", tier: soakOnly, timeout: 30 * time.Minute, needs: machines, commands: run(lamp + "-run=^TestSoakDeploy.*Server$")},
+	{name: "deploy-way-back", tier: soakOnly, timeout: time.Hour, needs: machines, commands: run(lamp + "-run=^TestSoakDeployWayBack$")},
 	{name: "deploy-year", tier: soakOnly, timeout: 6 * time.Hour, needs: machines, commands: run(lamp + "-run=^TestSoakDeployYear$ -seed=$SEED -steps=100")},
+	{name: "growth", tier: soakOnly, timeout: 3 * time.Hour, needs: machines + " tool-vitals", commands: run(
+		"env DROVER=../../bin/tools/vitals " + lamp + "-run=^Test(SoakGrowth|GrowthJudge)$ -seed=$SEED -artifacts -outputdir=bin/results",
+	)},
 
 	{name: "packages-main", tier: rotating, timeout: time.Hour, needs: "setup-test-packages packages-amd64", paths: "deploy/ cmd/ipvsadm/ README.md docs/guide/installing.md", commands: run(
-		"go test -tags=packages -parallel=4 -skip=^Test(ARM64|Debian11)$ ./test/packages",
+		"go test -tags=packages -parallel=4 -skip=^Test(ARM64|Debian11|Release)$ ./test/packages",
 	)},
 	{name: "packages-others", tier: soakOnly, timeout: 45 * time.Minute, needs: "setup-test-packages packages", commands: run(
 		"go test -tags=packages -run=^Test(ARM64|Debian11)$ ./test/packages",
+	)},
+	{name: "release", tier: soakOnly, timeout: 90 * time.Minute, needs: "setup-test-packages", commands: run(
+		"go test -tags=packages -run=^TestRelease$ ./test/packages",
 	)},
 	{name: "install", tier: soakOnly, timeout: 30 * time.Minute, needs: labs, commands: run("go test -run=^TestSlowGoInstall$ ./test/system")},
 }
