@@ -18,7 +18,7 @@ import (
 func TestGuideNamesRealCommands(t *testing.T) {
 	english, _ := filepath.Glob("../../docs/guide/*.md")
 	chinese, _ := filepath.Glob("../../docs/guide/zh/*.md")
-	mention := regexp.MustCompile("(?m)(?:^|`|# |-- )(?:bin/)?drover ([a-z][^`|&;#<>\"'\n]*)")
+	mention := regexp.MustCompile("(?m)(?:^ *|`|# |-- )(?:bin/)?drover ([a-z][^`|&;#<>\"'\n]*)")
 	root := newRootCommand(ui.SystemEnv())
 	root.InitDefaultCompletionCmd()
 
