@@ -111,6 +111,18 @@ func TestRead(t *testing.T) {
 	}
 }
 
+func TestFolderOfARelativeFileIsAbsolute(t *testing.T) {
+	folder, name := filepath.Split(writeFile(t, "certificate ${_PWD}/site.pem\n"))
+	t.Chdir(folder)
+
+	statements, _, err := Read(name, Options{})
+	must.NoError(t, err)
+
+	if got, want := dump(statements, 0), "1: certificate "+folder+"site.pem\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestInclude(t *testing.T) {
 	t.Parallel()
 

@@ -2,6 +2,7 @@ package syntax
 
 import (
 	"math/rand/v2"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"unicode"
@@ -200,7 +201,8 @@ func (r *reader) predefined(name string) (string, bool) {
 	words := strings.Fields(name)
 	switch words[0] {
 	case "_PWD":
-		return r.folder(), true
+		folder, err := filepath.Abs(r.folder()) // many keywords refuse a relative path
+		return folder, err == nil
 	case "_INSTANCE":
 		return r.configID(), true
 	case "_HASH": // outside of quotes it begins a comment: files switch lines off with it
