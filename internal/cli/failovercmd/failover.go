@@ -81,5 +81,14 @@ func handoverText(now, until time.Time) string {
 	if until.IsZero() {
 		return "stays BACKUP until drover failover --back"
 	}
-	return "stays BACKUP for " + human.Duration(until.Sub(now).Round(time.Second))
+
+	// human.Duration rounds down, and would turn 2h into 1h after a second.
+	left := until.Sub(now)
+	for _, unit := range []time.Duration{time.Second, time.Minute, time.Hour} {
+		if left >= unit {
+			left = left.Round(unit)
+		}
+	}
+
+	return "stays BACKUP for " + human.Duration(left)
 }
