@@ -18,9 +18,23 @@ const answeringPorts = `for vip in 100 101 102; do
     done
 done | sort | xargs`
 
-// guideFirewall is the firewall that docs/guide/deploy.md asks for.
-const guideFirewall = `nft 'table inet owner { chain input { type filter hook input priority 0; policy drop
-    ct state established,related accept; iif lo accept; ip saddr 192.0.2.11-192.0.2.14 accept; tcp dport { 22, 80, 443 } accept; }; }'`
+// guideFirewall is the stricter firewall of docs/guide/deploy.md, for README's site.
+const guideFirewall = `nft -f - <<'END'
+define machines = { 192.0.2.11, 192.0.2.12, 192.0.2.13 }
+define directors = { 192.0.2.11, 192.0.2.12 }
+table inet owner {
+    chain input {
+        type filter hook input priority 0; policy drop
+        ct state established,related accept
+        iif lo accept
+        tcp dport { 22, 80, 8443 } accept
+        ip saddr $machines tcp dport { 3306, 3307, 7420, 7421 } accept
+        ip saddr $directors tcp dport { 8850, 8851 } accept
+        ip saddr $directors udp dport 8849 accept
+        ip saddr $directors ip protocol 112 accept
+    }
+}
+END`
 
 // expectClosed checks that a visitor gets an answer from exactly these ports of the VIPs.
 func expectClosed(t *testing.T, s lamp.Site, want string) {

@@ -63,9 +63,16 @@ func deployByReadme(t *testing.T, machines int, preinstalled bool) lamp.Site {
 
 	expectDoctorSeesOpenPorts(t, s)
 	expectClosed(t, s, "100:tcp:80")
-	run(t, s, "rs1", guideFirewall)
-	expectUnchanged(t, s, "rs1", "rs2", "rs3")
-	run(t, s, "rs1", "nft delete table inet owner")
+
+	run(t, s, "rs3", "apt-get install -y -qq nftables") // deploy installs it only on directors
+	for _, node := range lab.Servers {
+		run(t, s, node, guideFirewall)
+	}
+	expectUnchanged(t, s, lab.Servers...)
+	for _, node := range lab.Servers {
+		run(t, s, node, "nft delete table inet owner")
+	}
+
 	return s
 }
 
