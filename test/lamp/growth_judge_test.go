@@ -46,6 +46,8 @@ var boundedFiles = []struct {
 	files, bytes int64
 }{
 	{regexp.MustCompile(`/(audit|refused)\.jsonl(\.N)?$`), 1, 4<<20 + 64<<10}, // internal/daemon/audit
+	{regexp.MustCompile(`\.changes/N\.conf$`), 50, 50 * 8 << 10},              // internal/config/configfile
+	{regexp.MustCompile(`/trash$`), 1000, 2 << 20},                            // trash_size, and what arrives between two sweeps
 }
 
 // bound returns the most that a gauge may reach, if the product has a bound for it.

@@ -102,8 +102,16 @@ func (m *meter) root(node string) string {
 	return fmt.Sprintf("/proc/%d/root", must.Get(m.site.Machine(node).PID()))
 }
 
-// serial matches what differs between files of one kind: a number, a time or a hash.
-var serial = regexp.MustCompile(`[0-9a-f]{8,}|[0-9]+`)
+// serial matches what differs between files of one kind: a backup's ID, a hash or a number.
+var serial = regexp.MustCompile(`\d{8}-\d{6}-\w+-\w{4}|[0-9a-f]{8,}|\d+`)
+
+// kindOf returns the name under which a file counts. All of a trash counts as one kind.
+func kindOf(path string) string {
+	if tree, _, found := strings.Cut(path, "/trash/"); found {
+		return tree + "/trash"
+	}
+	return serial.ReplaceAllString(path, "N")
+}
 
 // folders adds up the files of each kind in the state folders.
 func (m *meter) folders(values map[gauge]int64, node string) {
@@ -118,7 +126,7 @@ func (m *meter) folders(values map[gauge]int64, node string) {
 		// Files come and go during the walk, so its errors don't count.
 		_ = filepath.Walk(folder, func(path string, info fs.FileInfo, _ error) error {
 			if info != nil {
-				kind := serial.ReplaceAllString(strings.TrimPrefix(path, root), "N")
+				kind := kindOf(strings.TrimPrefix(path, root))
 				values[gauge{node, kind, files}]++
 				values[gauge{node, kind, fileBytes}] += info.Size()
 			}

@@ -30,6 +30,10 @@ func TestSoakGrowth(t *testing.T) {
 	defer logsOnFailure(t, s)
 	deploy(t, s, twoCommands("--app wordpress --https self-signed --domain blog.example.test", 3))
 
+	for _, node := range lab.Servers { // the trash's own bound, a tenth of the disk, would take days to reach
+		run(t, s, node, `sed -i '/^ *tree /a trash_size 1M' /etc/drover/drover.conf; systemctl reload drover-agent`)
+	}
+
 	visitors := startSteadyVisitors(t, s)
 	console := openConsole(t, s, "rs2")
 	events := &upkeep{t: t, site: s, random: rand.New(rand.NewPCG(*seed, 0)), done: map[string]int{}}

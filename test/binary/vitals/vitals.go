@@ -26,6 +26,8 @@ type Vitals struct {
 	GoroutineProfile []byte
 }
 
+func init() { runtime.MemProfileRate = 4 << 10 } // the default of 512 KiB would miss a slow leak
+
 // Address returns the abstract Unix socket of the process that has this pid in its own namespace. No sandbox hides it.
 func Address(pid int) string { return fmt.Sprint("@drover-vitals-", pid) }
 
