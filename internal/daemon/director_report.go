@@ -80,7 +80,11 @@ func (d *Director) Emit(e status.Event) {
 
 	d.journal.add(func(seq uint64) status.Event {
 		e.Seq = seq
-		return e
+
+		stored := e
+		stored.Origin = status.Origin{} // it would keep the whole configuration alive after a reload
+
+		return stored
 	})
 
 	for _, l := range partsThatAre[Listener](d) {

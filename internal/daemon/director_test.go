@@ -142,6 +142,18 @@ func TestDirectorReloads(t *testing.T) {
 	})
 }
 
+func TestStoredEventsKeepNoConfiguration(t *testing.T) {
+	t.Parallel()
+
+	s := newStage()
+	s.Emit(status.Event{State: "DOWN", Origin: status.Origin{Virtual: &config.VirtualServer{}}})
+
+	events, err := s.Events(t.Context(), 0, false)
+	if err != nil || len(events) != 1 || events[0].State != "DOWN" || events[0].Origin != (status.Origin{}) {
+		t.Errorf("got %+v, %v; want the event without its origin", events, err)
+	}
+}
+
 // TestDirectorSurvivesParts: parts that panic or hang show up in the snapshot, beside those that work.
 func TestDirectorSurvivesParts(t *testing.T) {
 	t.Parallel()
