@@ -39,6 +39,7 @@ for ARCH in "$@"; do
     rm -rf "$files/files"
     DESTDIR=$files/files PREFIX=/usr deploy/install.sh "$package"
     changelogs "$package" "$files/files/usr/share/doc/$package"
+    find "$files/files" -exec touch --no-dereference --date="@$SOURCE_DATE_EPOCH" {} + # nfpm keeps the times of a tree
     for kind in deb rpm; do
       (cd "$files" && $nfpm package --config "deploy/nfpm/$package.yaml" --packager "$kind" --target "$out" >/dev/null)
     done

@@ -61,7 +61,7 @@ amd64/archive/drover version`
 
 // TestRelease has two builders make a release of the last commit. They share no folder, cache or setting.
 func TestRelease(t *testing.T) {
-	const clone = `git clone -q "$SOURCE" . && `
+	const clone = `git -c advice.detachedHead=false clone -q "$SOURCE" . && `
 	first, second := t.TempDir(), t.TempDir()
 
 	shell(t, first, clone+"make -s release")
