@@ -173,13 +173,20 @@ func openConsole(t *testing.T, s lamp.Site, director string) *steadyClients {
 	transport.DisableKeepAlives = false
 	transport.ForceAttemptHTTP2 = true
 
-	login := fmt.Sprintf(`{"token":%q,"user":"admin","password":"correct horse battery"}`, setup.Token)
-	answer, err := client.Post(origin+"/console/setup", "application/json", strings.NewReader(login))
-	must.NoError(t, err)
-	answer.Body.Close()
+	logIn := func(path, moreFields string) error {
+		form := `{"user":"admin","password":"correct horse battery"` + moreFields + "}"
+		if answer := bodyOf(client.Post(origin+path, "application/json", strings.NewReader(form))); strings.TrimSpace(answer) != "{}" {
+			return errors.New(answer)
+		}
+
+		return nil
+	}
+
+	must.NoError(t, logIn("/console/setup", fmt.Sprintf(`,"token":%q`, setup.Token)))
 	must.NoError(t, fetch(t.Context(), client, origin+"/v1/status"))
 
 	page := &steadyClients{t: t, name: "the console"}
+	page.repeat(10*time.Minute, func(context.Context, int) error { return logIn("/console/login", "") }) // an idle session ends
 	page.repeat(time.Second, func(ctx context.Context, _ int) error {
 		return errors.Join(errors.New("the stream has ended"), fetch(ctx, client, origin+"/v1/stream"))
 	})
