@@ -59,6 +59,12 @@ func (t *Table) Service(k lvs.ServiceKey) (lvs.ServiceState, error) {
 	return t.state(key, s)
 }
 
+// LacksService reports whether a service is known not to exist. It costs one lookup, however many servers the service has.
+func (t *Table) LacksService(k lvs.ServiceKey) bool {
+	_, found, err := t.lookUp(keyOf(k))
+	return err == nil && !found
+}
+
 // find looks up an active service, and returns lvs.ErrNoService if there is none. It also returns
 // the service's map key, with 0 as the epoch (the version of the service table).
 func (t *Table) find(k lvs.ServiceKey) (directorServiceKey, directorService, error) {

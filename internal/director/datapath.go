@@ -123,24 +123,35 @@ func (p *dataPath) loadChosen() error {
 	return nil
 }
 
-// lookupService returns a service, or lvs.ErrNoService if it is not in the data path, or no
-// data path is loaded.
-func lookupService(k lvs.ServiceKey) (lvs.ServiceState, error) {
+// missingServices returns those of the services that are known not to be in the data path.
+func missingServices(keys []lvs.ServiceKey) (missing []lvs.ServiceKey) {
 	t, err := active.Open(false)
 	if errors.Is(err, datapath.ErrNotLoaded) {
-		return lvs.ServiceState{}, lvs.ErrNoService
+		return keys
 	}
+	if err != nil {
+		return nil
+	}
+	defer t.Close() //nolint:errcheck // only read
+
+	for _, key := range keys {
+		if t.LacksService(key) {
+			missing = append(missing, key)
+		}
+	}
+
+	return missing
+}
+
+// lookupService returns a service with its servers.
+func lookupService(k lvs.ServiceKey) (lvs.ServiceState, error) {
+	t, err := active.Open(false)
 	if err != nil {
 		return lvs.ServiceState{}, err
 	}
 	defer t.Close() //nolint:errcheck // only read
 
-	s, err := t.Service(k)
-	if errors.Is(err, lvs.ErrServiceNotDefined) {
-		return lvs.ServiceState{}, lvs.ErrNoService
-	}
-
-	return s, err
+	return t.Service(k)
 }
 
 // resetInBackground returns a function for pools.Options.Reset that resets a server's connections in a new goroutine.
@@ -158,6 +169,7 @@ func resetInBackground(ctx context.Context, logger *slog.Logger) func(lvs.Servic
 func (p *dataPath) forPools(ctx context.Context, state pools.Store) pools.Options {
 	return pools.Options{
 		Open:      p.openOrLoad,
+		Missing:   missingServices,
 		Lookup:    lookupService,
 		Reset:     resetInBackground(ctx, p.log),
 		Inherited: p.chooser.inherited,

@@ -261,6 +261,14 @@ func TestDirectorReload(t *testing.T) {
 	write(pool(cfg, "", 1, 2, 3) + strings.Replace(pool(cfg, "", 1), "192.0.2.100 80", "192.0.2.100 8080", 1))
 	c.serves("11=1 12=1 13=1")
 
+	c.ipvsadm("-D -t 192.0.2.100:8080")
+	eventually(t, limit, func() string {
+		if got := c.ipvsadm("-Sn"); !strings.Contains(got, ":8080") {
+			return "services after the second was deleted by hand:\n" + got
+		}
+		return ""
+	})
+
 	next := filepath.Join(t.TempDir(), "next.conf")
 	must.NoError(t, os.WriteFile(next, []byte(pool(cfg, "", 2, 3)), 0o644))
 

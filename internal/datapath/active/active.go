@@ -23,6 +23,7 @@ type Table interface {
 	Settings
 	Rules
 	Inspector
+	LacksService(lvs.ServiceKey) bool
 	SetVIPs([]datapath.VIP) error
 	ReportRepairs(func(*datapath.Health))
 }

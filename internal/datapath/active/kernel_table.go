@@ -2,6 +2,7 @@ package active
 
 import (
 	"context"
+	"errors"
 	"net/netip"
 
 	"github.com/drover-lvs/drover/internal/datapath"
@@ -48,6 +49,11 @@ func (kernelTable) CheckMarks(rules []lvs.MarkRule) error       { return refuseI
 func (t kernelTable) SetMarks(rules []lvs.MarkRule) error       { return t.CheckMarks(rules) }
 func (kernelTable) SetStandby(_ netip.Addr, standby bool) error { return refuseIf(standby, errStandby) }
 func (kernelTable) SetVIPs([]datapath.VIP) error                { return nil }
+
+func (t kernelTable) LacksService(k lvs.ServiceKey) bool {
+	_, err := t.Service(k)
+	return errors.Is(err, lvs.ErrNoService) || errors.Is(err, lvs.ErrServiceNotDefined)
+}
 
 func (t kernelTable) ReportRepairs(f func(*datapath.Health)) {
 	t.Warn = func(text string) { f(&datapath.Health{Hookless: true, Warnings: []string{text}}) }

@@ -2,6 +2,7 @@ package pools
 
 import (
 	"net/netip"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -27,6 +28,26 @@ func TestReloadRepairs(t *testing.T) {
 		s.director.Set(s.config)
 		s.wants("after a reload", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=1\n"+
 			"TCP 192.0.2.2:80 wrr: 198.51.100.11:80=1 198.51.100.12:80=0\nTCP 192.0.2.3:80 wrr: 198.51.100.11:80=1")
+		s.end()
+	})
+}
+
+// TestDeletedServiceComesBack: status says that the service is up, so it has to exist. The other services stay as they are.
+func TestDeletedServiceComesBack(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t, virtual(1, 11), virtual(2, 12), virtual(3, 13))
+		s.run()
+
+		must.NoError(t, s.director.do(t.Context(), func() {
+			s.table.services[0].Destinations[0].Weight = 0
+			s.table.services = slices.Delete(s.table.services, 1, 2)
+		}))
+
+		s.sleep(2 * verifyInterval)
+		s.wants("after the repair", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=0\n"+
+			"TCP 192.0.2.3:80 wrr: 198.51.100.13:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.12:80=1")
 		s.end()
 	})
 }

@@ -13,9 +13,10 @@ import (
 type Options struct {
 	// Open opens the service table for one update. The Director closes it afterwards.
 	Open func() (Table, error)
-	// Lookup returns a service as the data path has it, or lvs.ErrNoService if it is not in the data path, for
-	// example because the data path was unloaded. If Lookup is nil, missing services are not
-	// detected.
+	// Missing returns those of the services that are not in the data path: all of them if it was unloaded. If Missing
+	// is nil, the Director does not watch the data path, and needs no Lookup.
+	Missing func([]lvs.ServiceKey) []lvs.ServiceKey
+	// Lookup returns a service as the data path has it.
 	Lookup func(lvs.ServiceKey) (lvs.ServiceState, error)
 	// Reset terminates the connections of a real server that has weight 0. It must not block. If Reset is nil, the
 	// connections stay.

@@ -1,8 +1,8 @@
 package pools
 
 import (
-	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/drover-lvs/drover/internal/daemon/status"
@@ -17,16 +17,16 @@ func (d *Director) AfterRepair(f func()) { d.onRepair = f }
 // verifyInterval is how often the director checks that its services are still in the data path.
 const verifyInterval = 2 * sleep.Slow
 
-// repair adds all services again if they have disappeared, for example because the data path was unloaded.
+// repair adds the services again that have disappeared, for example by "ipvsadm -D", or because the data path was unloaded.
 func (d *Director) repair(now time.Time) {
-	if d.options.Lookup == nil || !sleep.Elapsed(d.verifiedAt, now, verifyInterval) {
+	if d.options.Missing == nil || !sleep.Elapsed(d.verifiedAt, now, verifyInterval) {
 		return
 	}
 
 	d.verifiedAt = now
 
-	if d.lostServices() {
-		d.restoreServices()
+	if lost := d.lostServices(); len(lost) > 0 {
+		d.restoreServices(lost)
 	}
 
 	if d.lostECMP() {
@@ -36,34 +36,48 @@ func (d *Director) repair(now time.Time) {
 	d.findWithdrawn()
 }
 
-// lostServices reports whether the services have disappeared from the data path. It looks up only the first service.
-func (d *Director) lostServices() bool {
+// lostServices returns the services that the director has written, and that are no longer in the data path.
+func (d *Director) lostServices() map[lvs.ServiceKey]bool {
+	var written []lvs.ServiceKey
 	for _, p := range d.pools {
-		if len(p.applied) > 0 {
-			_, err := d.options.Lookup(p.applied[0].ServiceKey)
-			return errors.Is(err, lvs.ErrNoService)
+		for i := range p.applied {
+			written = append(written, p.applied[i].ServiceKey)
 		}
 	}
 
-	return false
+	if len(written) == 0 {
+		return nil
+	}
+
+	lost := map[lvs.ServiceKey]bool{}
+	for _, key := range d.options.Missing(written) {
+		lost[key] = true
+	}
+
+	return lost
 }
 
-// restoreServices writes all services to a data path that has lost them.
-func (d *Director) restoreServices() {
+// restoreServices writes the pools again that have lost a service. The others keep what an operator has done to them.
+func (d *Director) restoreServices(lost map[lvs.ServiceKey]bool) {
 	d.emit(slog.LevelWarn, status.Event{
 		Kind:    status.KindDataPath,
 		State:   "GONE",
 		Message: "Services are missing from the data path: adding them again",
 	})
 
-	// Forget what was written, or apply would find nothing to do.
 	for _, p := range d.pools {
-		p.desired = nil
-		p.applied = nil
+		if slices.ContainsFunc(p.applied, func(s lvs.ServiceState) bool { return lost[s.ServiceKey] }) {
+			// Forget what was written, or apply would find nothing to do.
+			p.desired = nil
+			p.applied = nil
+			p.dirty = true
+		}
 	}
-	d.managed = map[lvs.ServiceKey][]destinationAddr{}
 
-	d.markAllDirty()
+	for key := range lost {
+		delete(d.managed, key)
+	}
+
 	d.reconcile()
 
 	if d.onRepair != nil {

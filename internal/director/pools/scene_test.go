@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/netip"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -71,6 +72,10 @@ func (s *scene) run() {
 	s.director = daemon.AddVital(s.daemon, New(s.daemon.Host(), Options{
 		Open:  func() (Table, error) { return &s.table, nil },
 		Store: s.store,
+		Missing: func(keys []lvs.ServiceKey) []lvs.ServiceKey {
+			s.table.staged = s.table.services
+			return slices.DeleteFunc(keys, func(k lvs.ServiceKey) bool { return s.table.find(k) != nil })
+		},
 		Lookup: func(k lvs.ServiceKey) (lvs.ServiceState, error) {
 			s.table.staged = s.table.services
 			return s.table.Service(k)
