@@ -243,6 +243,34 @@ func TestMassFailure(t *testing.T) {
 	})
 }
 
+func TestRemovedGuardHoldsNoLonger(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t, virtual(1, 11, 12, 13))
+		s.config.Drover.MassFailureGuard = 60
+		s.run()
+		s.report("198.51.100.11", false)
+		s.report("198.51.100.12", false)
+
+		holds := func() bool { return must.Get(s.daemon.Snapshot(t.Context())).Holding }
+		if !holds() {
+			t.Fatal("the guard does not hold")
+		}
+
+		unguarded := *s.config
+		unguarded.Drover.MassFailureGuard = 0
+		s.director.Set(&unguarded)
+
+		s.wants("without the guard", "TCP 192.0.2.1:80 wrr: 198.51.100.13:80=1")
+		if holds() {
+			t.Error("the status says that the removed guard holds")
+		}
+
+		s.end()
+	})
+}
+
 // TestSuspend: with ha_suspend, servers are checked only while the VIP is on this host, unless another pool shares the
 // check. Suspended servers keep their state.
 func TestSuspend(t *testing.T) {

@@ -267,6 +267,8 @@ func (d *Director) emitGuard(active bool) {
 		e.Message = fmt.Sprintf("%d %% or more of all real servers have failed within %v: "+
 			"the fault may be in this director's own network, so the pools stay unchanged",
 			d.config.Drover.MassFailureGuard, guardWindow)
+	} else if d.config.Drover.MassFailureGuard == 0 {
+		e.Message = "The mass failure guard is turned off: the pools follow the health checks"
 	}
 
 	d.emit(level, e)

@@ -77,7 +77,7 @@ func (d *Director) reconcile(reloadEvents ...status.Event) {
 // recomputed.
 func (d *Director) applyGuard(now time.Time) (affectsAll bool) {
 	guard := pool.Guard{Percent: d.config.Drover.MassFailureGuard, Window: guardWindow}
-	if guard.Percent == 0 {
+	if guard.Percent == 0 && !d.guardState.Active() { // a reload may remove the guard while it holds
 		return false
 	}
 
