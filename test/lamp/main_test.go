@@ -6,6 +6,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/drover-lvs/drover/internal/lab"
@@ -34,6 +35,8 @@ func TestMain(m *testing.M) {
 		fmt.Fprintln(os.Stderr, "test/lamp needs root, and the path of the program in DROVER: run make test-lamp")
 		os.Exit(1)
 	}
+
+	program = must.Get(filepath.Abs(program)) // the lab starts it in other folders
 	os.Exit(leftover.Tests(m))
 }
 
