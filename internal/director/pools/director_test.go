@@ -3,6 +3,7 @@ package pools
 import (
 	"errors"
 	"net/netip"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -260,11 +261,17 @@ func TestRemovedGuardHoldsNoLonger(t *testing.T) {
 
 		unguarded := *s.config
 		unguarded.Drover.MassFailureGuard = 0
+		s.reported = nil
 		s.director.Set(&unguarded)
 
 		s.wants("without the guard", "TCP 192.0.2.1:80 wrr: 198.51.100.13:80=1")
 		if holds() {
 			t.Error("the status says that the removed guard holds")
+		}
+
+		const released = "The mass failure guard is turned off: the pools follow the health checks"
+		if !slices.ContainsFunc(s.reported, func(e status.Event) bool { return e.Message == released }) {
+			t.Errorf("no event says %q: %v", released, s.reported)
 		}
 
 		s.end()

@@ -1,6 +1,7 @@
 package pools
 
 import (
+	"errors"
 	"net/netip"
 	"slices"
 	"testing"
@@ -48,6 +49,26 @@ func TestDeletedServiceComesBack(t *testing.T) {
 		s.sleep(2 * verifyInterval)
 		s.wants("after the repair", "TCP 192.0.2.1:80 wrr: 198.51.100.11:80=0\n"+
 			"TCP 192.0.2.3:80 wrr: 198.51.100.13:80=1\nTCP 192.0.2.2:80 wrr: 198.51.100.12:80=1")
+		s.end()
+	})
+}
+
+// TestLostServiceIsReportedOnce: a data path that stays broken must not fill the log.
+func TestLostServiceIsReportedOnce(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		s := newScene(t, virtual(1, 11))
+		s.run()
+		s.reported = nil
+
+		must.NoError(t, s.director.do(t.Context(), func() {
+			s.table.services = nil
+			s.table.broken = errors.New("the maps are gone")
+		}))
+
+		s.sleep(5 * verifyInterval)
+		s.wantsEvents("while it is broken", "Services are missing from the data path: adding them again", "The data path cannot be changed")
 		s.end()
 	})
 }
