@@ -25,7 +25,8 @@ needs_demo-data := $(needs_demo) nginx=nginx rsync=rsync ssh=openssh-client sshd
 needs_demo-fleet := ip=iproute2 bird=bird2
 needs_demo-proxy := ip=iproute2 nginx=nginx php-cgi=php-cgi
 needs_test := $(needs_demo-data) tcpdump=tcpdump nft=nftables iptables-legacy=iptables vsftpd=vsftpd keepalived=keepalived \
-	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps jq=jq prometheus=prometheus ethtool=ethtool haproxy=haproxy openssl=openssl strace=strace
+	zstd=zstd age=age setfacl=acl setfattr=attr sysctl=procps jq=jq prometheus=prometheus ethtool=ethtool haproxy=haproxy openssl=openssl strace=strace \
+	php=php-cli
 needs_test-slow := $(needs_test) php-cgi=php-cgi node=nodejs npm=npm ipset=ipset unshare=util-linux dbus-daemon=dbus-daemon dbus-send=dbus-bin python3-dbus python3-gi
 needs_proxy-apps := $(needs_test) php-fpm php-mysql php-gd wordpress wordpress-theme-twentytwentythree php-laravel-framework python3-django \
 	gunicorn=gunicorn
