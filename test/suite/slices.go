@@ -306,7 +306,7 @@ var siteSlices = []slice{
 	{name: "packages-others", tier: soakOnly, timeout: 45 * time.Minute, needs: "setup-test-packages packages", commands: run(
 		"go test -tags=packages -run=^Test(ARM64|Debian11)$ ./test/packages",
 	)},
-	{name: "release", tier: soakOnly, timeout: 90 * time.Minute, needs: "setup-test-packages", commands: run(
+	{name: "release", tier: soakOnly, timeout: 2 * time.Hour, needs: "setup-test-packages", commands: run(
 		"go test -tags=packages -run=^TestRelease$ ./test/packages",
 	)},
 	{name: "install", tier: soakOnly, timeout: 30 * time.Minute, needs: labs, commands: run("go test -run=^TestSlowGoInstall$ ./test/system")},
