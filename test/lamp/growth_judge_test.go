@@ -48,6 +48,7 @@ var boundedFiles = []struct {
 	{regexp.MustCompile(`/(audit|refused)\.jsonl(\.N)?$`), 1, 4<<20 + 64<<10}, // internal/daemon/audit
 	{regexp.MustCompile(`\.changes/N\.conf$`), 50, 50 * 8 << 10},              // internal/config/configfile
 	{regexp.MustCompile(`/backup/bases/N`), 4, 4 << 20},                       // the bases of the next backups: internal/agent/backup
+	{regexp.MustCompile(`/snap/N-N\.snap$`), 3, 64 << 10},                     // MaxSnapFiles in internal/cluster/voter, and one that etcd has yet to purge
 	{regexp.MustCompile(`/trash$`), 1000, 2 << 20},                            // trash_size, and what arrives between two sweeps
 }
 

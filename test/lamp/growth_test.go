@@ -30,8 +30,8 @@ func TestSoakGrowth(t *testing.T) {
 	defer logsOnFailure(t, s)
 	deploy(t, s, twoCommands("--app wordpress --https self-signed --domain blog.example.test", 3))
 
-	for _, node := range lab.Servers { // the trash's own bound, a tenth of the disk, would take days to reach
-		run(t, s, node, `sed -i '/^ *tree /a trash_size 1M' /etc/drover/drover.conf; systemctl reload drover-agent`)
+	for _, node := range lab.Servers {
+		approachBounds(t, s, node)
 	}
 
 	visitors := startSteadyVisitors(t, s)
@@ -58,6 +58,21 @@ func TestSoakGrowth(t *testing.T) {
 	t.Log("\n" + report)
 	for _, fault := range grown {
 		t.Error(fault)
+	}
+}
+
+// approachBounds lets the warm-up reach the bounds that a machine reaches only after days.
+func approachBounds(t *testing.T, s lamp.Site, node string) {
+	// By default, the trash may take a tenth of the disk.
+	run(t, s, node, `sed -i '/^ *tree /a trash_size 1M' /etc/drover/drover.conf`)
+
+	// The agent lists the backups in memory. Each switchover adds one, and only a full backup lets old ones expire.
+	run(t, s, node, `sed -i '/^backup {/a full every 5min\nkeep_full 2' /etc/drover/drover.conf`)
+	run(t, s, node, "systemctl reload drover-agent")
+
+	// The proxy keeps its last 4,096 events. One command for all of them would time out.
+	for range 16 {
+		run(t, s, node, "seq 256 | xargs -P 2 -I {} drover proxy reload --name main >/dev/null")
 	}
 }
 
