@@ -111,7 +111,9 @@ func (y *year) servers() []string {
 
 // write returns the command that writes site.conf, with more lines for this once.
 func (y *year) write(more string) string {
-	lines := slices.Sorted(maps.Values(y.lines))
+	// A topic without a line leaves no trace, so two files differ only if their settings do.
+	lines := slices.DeleteFunc(slices.Sorted(maps.Values(y.lines)), func(line string) bool { return line == "" })
+
 	return "{ cat init.conf; printf '%s\\n' " + shell.Quote(append(lines, more)...) + "; } >site.conf\n"
 }
 
