@@ -84,6 +84,16 @@ func TestInputs(t *testing.T) {
 			h.set(instance(100))
 			h.set(other)
 		}, "0 VI_1 BACKUP, 0 VI_1 deleted, 0 VI_1 BACKUP"},
+		{"a group does not stop while its new members wait", func(h, _ *host) {
+			h.set(one)
+			time.Sleep(5 * time.Second)
+
+			began := time.Now()
+			h.setTracked(waiting("VI_2"), two)
+			time.Sleep(time.Second)
+			h.Restate(began)
+			h.Update(Inputs{Tracked: map[string]Tracked{"VI_2": {Priority: 100}}})
+		}, alone + "5000 VI_1 deleted, 6000 VI_2 BACKUP, 6000 G BACKUP"},
 		{"a group stops after its members", func(h, _ *host) {
 			h.set(one, two)
 			h.stop()

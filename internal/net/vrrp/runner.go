@@ -130,7 +130,9 @@ func (r *Runner) Run(ctx context.Context) {
 
 	// The sockets must stay open until each MASTER has sent its last advert.
 	r.stop(r.routers)
-	r.updateGroups()
+	for _, g := range r.groups {
+		r.moveGroup(g, Init)
+	}
 
 	r.routers = nil
 	r.closeUnused()

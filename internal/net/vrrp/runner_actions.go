@@ -95,9 +95,19 @@ func (r *Runner) become(vr *router, action Action) {
 // updateGroups reports each sync group whose state has changed.
 func (r *Runner) updateGroups() {
 	for _, g := range r.groups {
-		if state := g.State(); state != g.state {
-			r.options.OnChange(Change{At: time.Now(), Name: g.name, Group: true, From: g.state, To: state})
-			g.state = state
+		// Init would be reported as a stop, but the members are only new, and wait for their trackers.
+		if state := g.State(); state != Init {
+			r.moveGroup(g, state)
 		}
 	}
+}
+
+// moveGroup reports a sync group's state, if it is a new one.
+func (r *Runner) moveGroup(g *syncGroup, to State) {
+	if to == g.state {
+		return
+	}
+
+	r.options.OnChange(Change{At: time.Now(), Name: g.name, Group: true, From: g.state, To: to})
+	g.state = to
 }

@@ -61,7 +61,7 @@ func (r *Runner) Restate(since time.Time) {
 
 		for _, g := range r.groups {
 			isChangedMember := func(vr *router) bool { return vr.SyncGroup == g.name && changed(vr) }
-			if g.state != Init && !slices.ContainsFunc(r.routers, isChangedMember) {
+			if g.State() != Init && !slices.ContainsFunc(r.routers, isChangedMember) {
 				r.options.OnChange(Change{
 					At:     since,
 					Name:   g.name,
