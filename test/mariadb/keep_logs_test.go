@@ -40,11 +40,15 @@ func TestSlowNeededLogsAreKept(t *testing.T) {
 	})
 
 	db2.await("db2 to acknowledge", func() bool { return db2.status().Servers[1].SemiSync })
+	begin = time.Now()
 	db1.ok("switchover", "--to", "db2")
 	db3.start()
 	db3.startAgent()
 	s.healthy()
 	db3.wantSQL("SELECT COUNT(*) FROM shop.orders", "3")
+
+	// A new primary takes a backup, which can last longer than logPeriod and needs its log at the end.
+	db2.awaitBackup(begin)
 	db2.awaitExpiry()
 
 	t.Log("the repository is away")

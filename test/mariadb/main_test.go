@@ -50,8 +50,12 @@ func runTests(m *testing.M) (status int, err error) {
 		return 1, err
 	}
 
-	// The tests wait more than they work.
-	if err := errors.Join(database.UseMySQL(), database.Install(context.Background(), emptyData), flag.Set("test.parallel", "5")); err != nil {
+	if err := errors.Join(database.UseMySQL(), database.Install(context.Background(), emptyData)); err != nil {
+		return 1, err
+	}
+
+	// The tests wait more than they work. But five sites of MySQL starve two cores, until a cluster loses its leader.
+	if err := flag.Set("test.parallel", either("5", "3")); err != nil {
 		return 1, err
 	}
 

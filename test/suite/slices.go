@@ -239,7 +239,7 @@ var dataSlices = []slice{
 	{name: "mysql-main", tier: rotating, timeout: 30 * time.Minute, needs: labs, paths: database + backups, commands: run(
 		mysql84 + allBut + notOnMySQL + " -run=" + mainOnMySQL + " ./test/mariadb ./test/backup",
 	)},
-	{name: "mysql-cluster", tier: soakOnly, timeout: 30 * time.Minute, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb ./internal/agent/mariadb/compare")},
+	{name: "mysql-cluster", tier: soakOnly, timeout: time.Hour, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/mariadb ./internal/agent/mariadb/compare")},
 	{name: "mysql-backup", tier: soakOnly, timeout: 30 * time.Minute, needs: labs, commands: run(mysql84 + restOnMySQL + "./test/backup ./internal/agent/backup/shell")},
 	{name: "mysql-faults", tier: soakOnly, timeout: 90 * time.Minute, needs: labs, commands: run(
 		mysql84+"go test -run=^TestFaults$ ./test/mariadb -seed=$SEED -runs=50",
