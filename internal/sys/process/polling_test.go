@@ -22,6 +22,10 @@ func TestStopWithoutPidfd(t *testing.T) {
 
 	t.Run("old kernel", func(t *testing.T) {
 		must.NoError(t, oldkernel.Enter())
+		if err := Stop(0, func() bool { return false }); err == nil {
+			t.Error("PID 0 got no error")
+		}
+
 		for _, isIt := range []bool{false, true, true} {
 			if err := Stop(pid, func() bool { return isIt }); err != nil || Alive(pid, start) == isIt {
 				t.Fatalf("meant: %t; alive: %t (%v)", isIt, Alive(pid, start), err)

@@ -33,10 +33,14 @@ func Stop(pid int, isIt func() bool) error {
 func Kill(pid int, isIt func() bool) error { return stop(pid, isIt, step{unix.SIGKILL, killTimeout}) }
 
 func stop(pid int, isIt func() bool, steps ...step) error {
+	if pid <= 0 {
+		return fmt.Errorf("stop process %d: a PID must be positive", pid)
+	}
+
 	fd, err := unix.PidfdOpen(pid, 0)
 
 	// A thread of another process may have got the PID since. The error for a thread depends on the kernel's version.
-	isThread := errors.Is(err, unix.ENOENT) || pid > 0 && errors.Is(err, unix.EINVAL)
+	isThread := errors.Is(err, unix.ENOENT) || errors.Is(err, unix.EINVAL)
 	if errors.Is(err, unix.ESRCH) || isThread {
 		return nil
 	}
