@@ -25,7 +25,7 @@ func Globs(expression string) (globs []string, exact bool) {
 		re, err = syntax.Parse(head, syntax.Perl)
 		exact = false
 	}
-	if err != nil || len(expression) > 2000 || strings.ContainsAny(expression, begin+end) {
+	if err != nil || len(expression) > 2000 {
 		return []string{"*"}, false
 	}
 
@@ -64,7 +64,9 @@ func expand(re *syntax.Regexp, exact *bool) (globs []string) {
 		return []string{"?"}
 
 	case syntax.OpLiteral:
-		return []string{literal(re)}
+		if !strings.ContainsAny(string(re.Rune), begin+end) { // such a character would be taken for an anchor
+			return []string{literal(re)}
+		}
 
 	case syntax.OpCharClass:
 		globs = class(re.Rune)

@@ -244,7 +244,7 @@ func FuzzImport(f *testing.F) {
 
 // FuzzGlobs checks that globs match at least what their expression matches, and no more if they are exact.
 func FuzzGlobs(f *testing.F) {
-	for _, expression := range []string{`\.(jpe?g|css)$`, `^/(a|b/|)$`, `/\.`, `^/a/[^/]x.+`, `^/\d+$`, `(?i)^/a`, `a^b`, `\*.*`} {
+	for _, expression := range []string{`\.(jpe?g|css)$`, `^/(a|b/|)$`, `/\.`, `^/a/[^/]x.+`, `^/\d+$`, `(?i)^/a`, `a^b`, `\*.*`, `\01`, `g\x02`} {
 		for _, path := range []string{"/x.jpg", "/b/", "/.git", "/a/bxy", "/12", "/A", "/*"} {
 			f.Add(expression, path)
 		}
