@@ -133,7 +133,10 @@ func (x *exchange) splice(conn *http1.Conn, mayReadAhead bool) error {
 
 	err := conn.Splice(toSocket{&x.out}, x.clientWrite(), gauge)
 	x.out.client.SetWriteTimeout(x.clientWrite())
-	if errors.Is(err, http1.ErrSink) || errors.Is(err, syscall.EPIPE) {
+
+	// An error such as ECONNRESET does not say which of the two sockets has failed.
+	clientFailed := errors.Is(err, http1.ErrSink) || errors.Is(err, syscall.EPIPE) || err != nil && tcp.IsBroken(x.peer.socket)
+	if clientFailed {
 		x.out.err = err
 	}
 

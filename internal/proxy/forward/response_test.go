@@ -4,6 +4,7 @@ import (
 	"compress/gzip"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -304,6 +305,47 @@ func TestSpliceTimesOut(t *testing.T) {
 			r.check("splices in use", len(splices), 0)
 		})
 	}
+}
+
+// TestResetDuringSplice: the kernel's error is the same whichever side resets, and only the server's counts against it.
+func TestResetDuringSplice(t *testing.T) {
+	const part = 100_000
+
+	for name, byServer := range map[string]bool{"by the client": false, "by the server": true} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t, true)
+			servers := make(chan *wire, 1)
+			r.addRawServer(func(w *wire) {
+				w.head()
+				w.send("HTTP/1.1 200 OK|Content-Length: 2000000000||")
+				_, _ = io.CopyN(w, zeros{}, part)
+				servers <- w
+				w.head()
+			})
+
+			// Behind a pipelined request, no read can tell the proxy that the client has left.
+			client := r.connect()
+			client.send(get + get)
+			client.head()
+			_, err := io.CopyN(io.Discard, client.in, part)
+			r.must(err)
+
+			server := <-servers
+			if byServer {
+				r.reset(server)
+			} else {
+				r.reset(client)
+				_, _ = io.CopyN(server, zeros{}, part)
+			}
+
+			r.check("the site is blamed", (<-r.records).Cut, byServer)
+		})
+	}
+}
+
+func (r *rig) reset(w *wire) {
+	r.must(w.Conn.(*net.TCPConn).SetLinger(0))
+	r.must(w.Close())
 }
 
 func TestGzip(t *testing.T) {

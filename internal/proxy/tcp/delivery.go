@@ -22,22 +22,38 @@ func AwaitDelivery(conn net.Conn) {
 		conn = secure.NetConn()
 	}
 
-	socket, ok := conn.(syscall.Conn)
-	for ok && isSending(socket) {
+	for isSending(conn) {
 		time.Sleep(deliveryPause)
 	}
 }
 
-func isSending(socket syscall.Conn) (sending bool) {
-	raw, err := socket.SyscallConn()
-	if err != nil {
-		return false
+func isSending(conn net.Conn) bool {
+	info, ok := infoOf(conn)
+	return ok && info.State != stateClosed && info.Unacked+info.Notsent_bytes > 0
+}
+
+// IsBroken reports whether the kernel has ended a TCP connection, as it does after a reset.
+func IsBroken(conn net.Conn) bool {
+	info, ok := infoOf(conn)
+	return ok && info.State == stateClosed
+}
+
+// infoOf returns the kernel's view of a connection. It reports false unless conn is an open TCP socket.
+func infoOf(conn net.Conn) (info *unix.TCPInfo, ok bool) {
+	socket, isSocket := conn.(syscall.Conn)
+	if !isSocket {
+		return nil, false
 	}
 
-	_ = raw.Control(func(fd uintptr) { // a closed socket sends nothing
-		info, err := unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
-		sending = err == nil && info.State != stateClosed && info.Unacked+info.Notsent_bytes > 0
+	raw, err := socket.SyscallConn()
+	if err != nil {
+		return nil, false
+	}
+
+	_ = raw.Control(func(fd uintptr) { // it fails only on a closed socket
+		info, err = unix.GetsockoptTCPInfo(int(fd), unix.IPPROTO_TCP, unix.TCP_INFO)
+		ok = err == nil
 	})
 
-	return sending
+	return info, ok
 }
