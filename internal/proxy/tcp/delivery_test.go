@@ -9,6 +9,9 @@ import (
 
 func TestResetEndsDelivery(t *testing.T) {
 	near, far := pair(t)
+	if isSending(near) {
+		t.Error("the connection sends before the first write")
+	}
 
 	// far reads nothing, so the write ends with bytes in the queue.
 	must.NoError(t, near.SetWriteBuffer(64<<10))
