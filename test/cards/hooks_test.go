@@ -14,17 +14,14 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/drover-lvs/drover/internal/lab"
 	"github.com/drover-lvs/drover/test/must"
 )
 
 // checkHooks compares the model with the way that packets take, and with what status says.
 func (drover) checkHooks(s *site, want Hooks) {
 	err := retry(func() error { // after a link's reset, XDP may pause its sending
-		got, err := s.observePath()
-		if err == nil && got != want.Path() {
-			return fmt.Errorf("packets take the path %+v, want %+v", got, want.Path())
-		}
-		return err
+		return s.checkPaths(want)
 	})
 	if err != nil {
 		s.Error(err)
@@ -33,6 +30,27 @@ func (drover) checkHooks(s *site, want Hooks) {
 	if got := s.reportedHooks(); got != want {
 		s.Errorf("status has the hooks %+v, want %+v", got, want)
 	}
+}
+
+// checkPaths compares the paths of the client's packets and, with NAT, of the replies. A pause can hit either alone.
+func (s *site) checkPaths(want Hooks) error {
+	client, server := side{"client", s.front}, side{"server", s.back}
+
+	if err := s.checkPath(client, server, want.Path()); err != nil {
+		return err
+	}
+	if s.layout.Mode != lab.NAT {
+		return nil
+	}
+	return s.checkPath(server, client, want.ReplyPath())
+}
+
+func (s *site) checkPath(from, to side, want Path) error {
+	got, err := s.observePath(from, to)
+	if err == nil && got != want {
+		return fmt.Errorf("the %s's packets take the path %+v, want %+v", from.host, got, want)
+	}
+	return err
 }
 
 func (s *site) reportedHooks() (hooks Hooks) {
@@ -76,10 +94,13 @@ const (
 	probeSize = 1000
 )
 
+// A side is a host, and the director's interface towards it.
+type side struct{ host, device string }
+
 // observePath finds the hooks without asking Drover. A packet socket gets a frame after XDP and before TC, and never
-// one that XDP sends. A frame that XDP has balanced and hands to TC no longer has the client's MAC.
-func (s *site) observePath() (Path, error) {
-	received, sent := s.capture(s.front), s.capture(s.back)
+// one that XDP sends. A frame that XDP has balanced and hands to TC no longer has its sender's MAC.
+func (s *site) observePath(from, to side) (Path, error) {
+	received, sent := s.capture(from.device), s.capture(to.device)
 	defer unix.Close(received)
 	defer unix.Close(sent)
 
@@ -89,8 +110,8 @@ func (s *site) observePath() (Path, error) {
 
 	const destination, source = 0, 6 // offsets in a frame
 	return Path{
-		In:  hookOf(countProbes(received, source, s.link("client", "eth0").Attrs().HardwareAddr)),
-		Out: hookOf(countProbes(sent, destination, s.link("server", "eth0").Attrs().HardwareAddr)),
+		In:  hookOf(countProbes(received, source, s.link(from.host, "eth0").Attrs().HardwareAddr)),
+		Out: hookOf(countProbes(sent, destination, s.link(to.host, "eth0").Attrs().HardwareAddr)),
 	}, nil
 }
 

@@ -46,13 +46,16 @@ func (l Layout) hookOf(card Card, mtu int) Hook {
 	return TC
 }
 
-// A Path says which hook takes a client's packets, and which one sends them to the server.
+// A Path says which hook takes a packet, and which one sends it on.
 type Path struct{ In, Out Hook }
 
-// Path returns the path of a packet. Of these cards, XDP sends only by those that run XDP themselves.
+// Path returns the path of a client's packet. Of these cards, XDP sends only by those that run XDP themselves.
 func (h Hooks) Path() Path {
 	if h.Front == XDP {
 		return Path{In: XDP, Out: h.Back}
 	}
 	return Path{In: TC, Out: TC}
 }
+
+// ReplyPath returns the path of a server's reply with NAT.
+func (h Hooks) ReplyPath() Path { return Hooks{Front: h.Back, Back: h.Front}.Path() }
