@@ -42,7 +42,7 @@ func (s *site) checkPaths(want Hooks) error {
 	if s.layout.Mode != lab.NAT {
 		return nil
 	}
-	return s.checkPath(server, client, want.ReplyPath())
+	return s.checkPath(server, client, s.layout.ReplyPath(want))
 }
 
 func (s *site) checkPath(from, to side, want Path) error {

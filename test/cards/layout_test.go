@@ -112,3 +112,21 @@ func TestModel(t *testing.T) {
 		})
 	}
 }
+
+func TestModelOfReplies(t *testing.T) {
+	for _, row := range []struct {
+		name   string
+		layout Layout
+		want   Path
+	}{
+		{"two cards", Layout{Card: IGB, Back: Virtio, MTU: Standard}, Path{XDP, XDP}},
+		{"to a card without XDP", Layout{Card: E1000E, Back: Virtio, MTU: Standard}, Path{XDP, TC}},
+		{"from a card without XDP", Layout{Card: IGB, Back: E1000E, MTU: Standard}, Path{TC, TC}},
+		{"from VLAN to VLAN", Layout{Card: IGB, VLANs: true, VLANXDP: true, MTU: Standard}, Path{XDP, XDP}},
+		{"from a card to a VLAN", Layout{Card: IGB, VLANs: true, VLANXDP: true, Back: Virtio, MTU: Standard}, Path{XDP, TC}},
+	} {
+		if got := row.layout.ReplyPath(row.layout.HooksAtLoad()); got != row.want {
+			t.Errorf("%s: the replies take the path %+v, want %+v", row.name, got, row.want)
+		}
+	}
+}

@@ -57,5 +57,10 @@ func (h Hooks) Path() Path {
 	return Path{In: TC, Out: TC}
 }
 
-// ReplyPath returns the path of a server's reply with NAT.
-func (h Hooks) ReplyPath() Path { return Hooks{Front: h.Back, Back: h.Front}.Path() }
+// ReplyPath returns the path of a server's reply with NAT. XDP sends by a VLAN only what has come by a VLAN.
+func (l Layout) ReplyPath(h Hooks) Path {
+	if l.VLANs && l.Back != "" {
+		return Path{In: h.Back, Out: TC}
+	}
+	return Hooks{Front: h.Back, Back: h.Front}.Path()
+}
