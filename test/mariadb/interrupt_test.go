@@ -39,15 +39,21 @@ func (n *node) interruptAt(step *regexp.Regexp, nth int, fault func(kill func())
 	cmd := n.lab.Command(ctx, "drover", append([]string{alias, "-f", n.path("relay.conf")}, args...)...)
 	n.must(n.lab.Start(n.host, cmd))
 
+	faultEnded := make(chan struct{})
+	runFault := func() {
+		defer close(faultEnded)
+		fault(func() {
+			_ = cmd.Process.Kill()
+			kill()
+		})
+	}
+
 	var steps atomic.Int64
 	go func() {
 		for client, err := l.Accept(); err == nil; client, err = l.Accept() {
 			go relay(client, n.path("socket"), func(packet []byte) bool {
 				if step.Match(packet) && steps.Add(1) == int64(nth) {
-					fault(func() {
-						_ = cmd.Process.Kill()
-						kill()
-					})
+					runFault()
 				}
 
 				return ctx.Err() == nil
@@ -56,7 +62,12 @@ func (n *node) interruptAt(step *regexp.Regexp, nth int, fault func(kill func())
 	}()
 
 	n.t.Logf("%s: %q with a fault at step %d: %v", n.name, args, nth, cmd.Wait())
-	return steps.Load() >= int64(nth)
+	if steps.Load() < int64(nth) {
+		return false
+	}
+
+	<-faultEnded // or a fault that is still killing a server would hit the server that the caller starts
+	return true
 }
 
 func relay(client net.Conn, socket string, pass func([]byte) bool) {
