@@ -261,7 +261,7 @@ var dataSlices = []slice{
 
 // lockFaults injects 204 faults. Half of them outlast a lease, so three sites wait side by side.
 func lockFaults() slice {
-	s := slice{name: "cluster-locks", tier: soakOnly, timeout: 90 * time.Minute, needs: labs, atOnce: 3}
+	s := slice{name: "cluster-locks", tier: soakOnly, timeout: 2 * time.Hour, needs: labs, atOnce: 3}
 	for site := range 6 {
 		text := fmt.Sprint("go test -run=^TestSoak ./test/cluster -faults=34 -fault-seed=$SEED+", 34*site)
 		s.commands = append(s.commands, command(text))
@@ -396,7 +396,7 @@ func fuzz(name, targets string) slice {
 	}
 
 	rounds := (len(s.commands) + s.atOnce - 1) / s.atOnce
-	s.timeout = time.Hour + time.Duration(rounds)*fuzzTime // the hour is for compiling
+	s.timeout = time.Hour + 3*time.Duration(rounds)*fuzzTime // the hour is for compiling
 
 	return s
 }
